@@ -116,11 +116,8 @@ NICE = $(if $(filter 1,$(TEST_JOBS)),,$(if $(filter unit,$*),nice))
 
 RUN_SUITES = go build -o bin/ ./cmd/test/suites && set -f && exec bin/suites -since '$(SINCE)' -results '$(RESULTS)'
 
-suites: ## which suites have a valid result, and how long the rest will take (SINCE=REVISION, SUITES="NAME...")
+suites: ## the release check: which suites have a valid result, and how long the rest will take (SINCE=REVISION, SUITES="NAME...")
 	@$(RUN_SUITES) $(if $(DESCRIBE),-describe) $(SUITES)
-
-test-extended: ## run the shorter suites outside CI that have no valid result (SINCE=REVISION, SUITES="NAME...")
-	@$(RUN_SUITES) -run -extended $(SUITES)
 
 prepare: need-root
 	@rm -f bin/phases
@@ -130,7 +127,7 @@ compile:
 	@$(LESS_GC) go list -export -test -f '{{""}}' ./...
 
 unit: compile ## the tests that need only Go
-	go test ./...
+	go test -timeout 30m ./...
 
 ##@ Test one area
 
@@ -140,8 +137,14 @@ test-race: ## the unit tests of the agent and the controller with the race detec
 test-quick: vm
 	$(KERNEL_TESTS) quick
 
-test-kernel: vm ## kernel tests: on the host where possible, otherwise in the virtual machine
-	$(KERNEL_TESTS) split
+test-core: vm ## the verifier and each class of change in the virtual machine (KERNEL=5.10, 6.1 or 6.12)
+	$(KERNEL_TESTS) core
+
+test-kernel: vm ## the kernel tests that "make test" omits, except the slowest
+	$(KERNEL_TESTS) rest
+
+test-vm-slow: vm cli ## the slowest kernel tests: stress, reboots and other CPU topologies
+	$(KERNEL_TESTS) slow
 
 test-vm: vm $(if $(filter amd64,$(ARCH)),cli) ## all kernel tests in the virtual machine (KERNEL=5.10, 6.1 or 6.12; PART=1/3); with ARCH=arm64, a selection
 	$(KERNEL_TESTS) vm
@@ -176,7 +179,7 @@ install-test: ## kubectl mooring install and uninstall against real API servers:
 ##@ Test on a cluster
 
 QUICK_SCENARIOS = ThrottledDatabaseGrowsAndLockedOneDoesNot|CPUNeighborIsNamedAndCapped|BlockerIsFoundFromKubectl|FaultStopsWhenSecondMemberFails|OtherNodesConfirmADeath
-# These scenarios are measurements, and have the targets measure-*. "make unit" replays their recordings.
+# These scenarios are measurements, and have bench-* targets. "make unit" replays their recordings.
 INCIDENTS       = Incidents IncidentsOfApplications IncidentsOverTLS UnreadTLS WaitClasses
 ROUNDS          = DistributedIncidentsRound1 DistributedIncidentsRound2 DistributedIncidentsRound3 DistributedTiDBIncidents
 MEASUREMENTS    = $(call tests,$(INCIDENTS) $(ROUNDS) SteadyBurstsSettle VerdictsUnderFaults)
@@ -210,7 +213,7 @@ recordings: testbed ## record the scenarios that "make unit" replays (RUN=REGEXP
 	  $(SCENARIO_TEST) -v -parallel 100 -run '$(or $(RUN),^Test($(RECORDED))$$)' -skip '^TestBench'; \
 	  live=$$?; go test -count 1 -timeout 30m ./agent -run '^TestReplay$$' -captures $(CAPTURES) && exit $$live
 
-inspection-test: need-root ## each rule of an audit on real servers (RUN=Large measures large ones); needs micromamba
+inspection-test: need-root ## each rule of an audit on real servers; needs micromamba
 	@$(SETUP) engines
 	@$(SETUP) tidb
 	go test -tags $(TAGS),servers -count 1 -timeout 1h -v -run '^Test$(or $(RUN),On)' ./agent/internal/inspection
@@ -237,26 +240,6 @@ distributed-test: testbed ## the scenarios with TiDB, Vitess, Redis Cluster, sha
 	@$(SETUP) browser
 	$(SCENARIO_TEST) -v -run '^TestDistributed.*$(RUN)' -skip '$(MEASUREMENTS)'
 
-measure-incidents: testbed ## score the diagnosis of live incidents against its record (RUN=OverTLS selects a part); needs micromamba
-	@$(SETUP) workloads
-	$(SCENARIO_TEST) -v -run '$(call tests,$(INCIDENTS),$(RUN))'
-
-measure-rounds: testbed ## the same for three rounds of reported incidents, and for TiDB (RUN=Round1); needs micromamba
-	@$(SETUP) workloads
-	@$(SETUP) tidb
-	$(SCENARIO_TEST) -v -run '$(call tests,$(ROUNDS),$(RUN))'
-
-# The agent of this measurement does not tell its diagnosis which faults it has injected.
-measure-verdicts: LDFLAGS += -X github.com/mooring-dev/mooring/agent/trend.hideFaults=yes
-measure-verdicts: need-root ## whether any fault leaves the verdict healthy while clients fail
-	@$(SETUP) kube
-	$(BUILD)blind/ ./cmd/mooring-agent ./cmd/mooring-controller ./cmd/mooringctl
-	ln -sfn mooringctl bin/blind/kubectl-mooring
-	MOORING_TEST_BIN=$(CURDIR)/bin/blind $(SCENARIO_TEST) -v -run '^TestVerdictsUnderFaults$$'
-
-measure-bursts: testbed ## whether autoscaling settles under loads with random bursts
-	$(SCENARIO_TEST) -v -run '^TestSteadyBurstsSettle$$'
-
 scheduler-test: ## the scheduler extender with a real kube-scheduler
 	@$(SETUP) kube
 	$(BUILD) ./cmd/mooring-controller
@@ -275,12 +258,6 @@ e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current,
 
 e2e-quick: ## what needs a kubelet: installation, pinning, metrics, a resize, a fault and removal
 	$(MAKE) e2e PROFILE=current E2EFLAGS="-acts getting-started,restart,metrics,resize,delay,uninstall"
-
-e2e-current: ## the current profile without the cases of e2e-legacy and the slow ones
-	$(MAKE) e2e PROFILE=current E2EFLAGS="-skip networks,files,reload,verdicts,disk-delay,statement,node,upgrade"
-
-e2e-legacy: ## the short suite on the legacy profile
-	$(MAKE) e2e PROFILE=legacy E2EFLAGS="-acts networks,files,reload"
 
 failover-test: vm build ## drills on CloudNativePG, Galera and Redis Sentinel with two nodes (E2EFLAGS="-acts NAME"); needs micromamba
 	@$(SETUP) profile current
@@ -307,14 +284,12 @@ push: ## upload the images of dist/ to REGISTRY=HOST/PATH (REGISTRY_CA=FILE, PLA
 
 ##@ Before a release
 
-# The upgrade test starts from each release, and bench-cost compares with the last. Both need a clone with those commits.
-RELEASES = v0.3.0 v0.4.0 v0.5.0 v0.6.0 v0.7.0
-RELEASED = $(lastword $(RELEASES))
-# The changelog has the commits of the releases without a tag.
-revision = $(or $(shell sed -n 's/^| $(1) | \([0-9a-f]*\) |$$/\1/p' CHANGELOG.md),$(1))
+# The upgrade test starts from the last release, and benchmarks compare with it. They need a clone with its commit.
+RELEASED = v0.8.0
+RELEASED_COMMIT = 7d97482a
 
 test-release: GOFLAGS += -count=1
-test-release: ## run every suite that has no valid result; resumes after an interruption (SINCE=REVISION, SUITES="NAME...")
+test-release: ## run the suites of the release check that have no valid result; resumes after an interruption (SINCE=REVISION, SUITES="NAME...")
 	@$(RUN_SUITES) -run $(SUITES)
 
 vmtest-test: vm ## the runner of the virtual machine, with real guests
@@ -323,8 +298,8 @@ vmtest-test: vm ## the runner of the virtual machine, with real guests
 go-install-test: ## go install of the programs from a Git URL
 	go test -tags $(TAGS),release -count 1 -timeout 30m -run '^TestGoInstall' ./cmd/internal/dist
 
-upgrade-test: ## upgrade from each release and back during faults and a resize (RELEASES=v0.7.0)
-	@for release in $(foreach r,$(RELEASES),$(call revision,$(r))); do $(MAKE) e2e E2EFLAGS="-from $$release" || exit 1; done
+upgrade-test: ## upgrade from the last release and back during faults and a resize (PROFILE=current or legacy)
+	$(MAKE) e2e E2EFLAGS="-from $(RELEASED_COMMIT) $(E2EFLAGS)"
 
 RESIZE_SCENARIOS = ResizesBesideOtherWriters|GrowthAfterANodeLoss|SizesOutlastPodsAndServers|GrowthOnAFullNode
 
@@ -341,10 +316,6 @@ install-matrix: ## the CLI, Helm, Kustomize and the controller against older API
 	@for v in $(KUBERNETES); do $(SETUP) kubernetes $$v || exit 1; done
 	$(BUILD) ./cmd/mooring-controller
 	MOORING_TEST_KUBERNETES='$(KUBERNETES)' go test -tags $(TAGS),kube -count 1 -timeout 40m -run '^TestOlderAPIServers' ./cmd/mooringctl/install
-
-matrix: ## all kernel tests on Linux 5.10, 6.1 and 6.12
-	@for k in 5.10 6.1 6.12; do $(MAKE) test-vm KERNEL=$$k || exit 1; done
-	$(MAKE) test-vm-v1 KERNEL=5.10
 
 test-crash: vm programs-crash ## every fault while the agent is killed, frozen or replaced (KERNEL=5.10, 6.1 or 6.12)
 	bin/vmtest -memory 4G -disk 4G -boots 16 -timeout 180m -kernel $(KERNEL) -- bin/crash $(CRASHFLAGS)
@@ -405,20 +376,17 @@ gateways-test: build ## real PgBouncer, Pgpool-II, sharded MongoDB and openGauss
 	@$(SETUP) gateways
 	go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -run '^TestGateways$$' ./cmd/test/drivertest
 
-loss-test: vm ## commits lost by the canary and by an independent client in 20 failovers with 5 to 50 ms of lag
-	$(KERNEL_TESTS) loss
-
 monitoring: vm build ## every dashboard panel against a real Prometheus and an agent under load
 	@$(SETUP) control
 	$(BUILD) ./cmd/test/monitorcheck
 	bin/monitorcheck
 
-fuzz: ## fuzz every parser for a minute (PART=1/2); needs root, because one runs in the kernel
-	@echo '$(or $(PART),1/1)' | awk -F / '{exit !($$1 >= 1 && $$1 <= $$2 + 0)}' || \
-	  { echo 'PART=$(PART): name a part and the number of parts, such as PART=1/2' >&2; exit 2; }
-	@grep -roE '^func Fuzz[A-Za-z0-9]+' --include='*_test.go' . | sort | sed -n '$(subst /,~,$(or $(PART),1/1))p' | \
+FUZZTIME = 10s
+
+fuzz: ## fuzz every parser (FUZZTIME=1m); needs root, because one runs in the kernel
+	@grep -roE '^func Fuzz[A-Za-z0-9]+' --include='*_test.go' . | sort | \
 	  while IFS=: read -r file function; do \
-	    go test -tags $(TAGS),kernel -run '^$$' -fuzz "^$${function#func }$$" -fuzztime 1m "$${file%/*}" </dev/null || exit 1; done
+	    go test -tags $(TAGS),kernel -run '^$$' -fuzz "^$${function#func }$$" -fuzztime $(FUZZTIME) "$${file%/*}" </dev/null || exit 1; done
 
 ##@ Benchmarks
 
@@ -445,7 +413,7 @@ bench-cost: vm build $(BASELINE) ## BPF time per statement against the last rele
 	bin/bench -only cost,growth -baseline $(BASELINE) $(BENCHFLAGS)
 
 bin/mooring-agent-$(RELEASED):
-	src=$$(mktemp -d) && trap 'rm -rf "$$src"' EXIT && git archive -o "$$src/src.tar" $(call revision,$(RELEASED)) && tar -xf "$$src/src.tar" -C "$$src" && \
+	src=$$(mktemp -d) && trap 'rm -rf "$$src"' EXIT && git archive -o "$$src/src.tar" $(RELEASED_COMMIT) && tar -xf "$$src/src.tar" -C "$$src" && \
 	  go build -C "$$src" -o $(CURDIR)/$@ ./cmd/mooring-agent
 
 bench-autoscale: ## autoscaling against VPA on generated traces or TRACES=DIR; then, as root, on real PostgreSQL
@@ -500,7 +468,33 @@ bench-isolation: vm programs-isolation ## PostgreSQL with noisy neighbors (ISOLA
 	bin/vmtest -memory 1G -slow-disk -timeout 3h -kernel $(KERNEL) -out $(CURDIR)/bin -- \
 	  bin/isolation -chart $(CURDIR)/bin/isolation.svg $(ISOLATIONFLAGS)
 
-accuracy: vm programs-accuracy ## how precisely faults match their parameters
+bench-incidents: testbed ## score the diagnosis of live incidents against its record (RUN=OverTLS selects a part); needs micromamba
+	@$(SETUP) workloads
+	$(SCENARIO_TEST) -v -run '$(call tests,$(INCIDENTS),$(RUN))'
+
+bench-rounds: testbed ## the same for three rounds of reported incidents, and for TiDB (RUN=Round1); needs micromamba
+	@$(SETUP) workloads
+	@$(SETUP) tidb
+	$(SCENARIO_TEST) -v -run '$(call tests,$(ROUNDS),$(RUN))'
+
+# The agent of this measurement does not tell its diagnosis which faults it has injected.
+bench-verdicts: LDFLAGS += -X github.com/mooring-dev/mooring/agent/trend.hideFaults=yes
+bench-verdicts: need-root ## whether any fault leaves the verdict healthy while clients fail
+	@$(SETUP) kube
+	$(BUILD)blind/ ./cmd/mooring-agent ./cmd/mooring-controller ./cmd/mooringctl
+	ln -sfn mooringctl bin/blind/kubectl-mooring
+	MOORING_TEST_BIN=$(CURDIR)/bin/blind $(SCENARIO_TEST) -v -run '^TestVerdictsUnderFaults$$'
+
+bench-bursts: testbed ## whether autoscaling settles under loads with random bursts
+	$(SCENARIO_TEST) -v -run '^TestSteadyBurstsSettle$$'
+
+bench-loss: vm ## commits lost by the canary and by an independent client in 20 failovers with 5 to 50 ms of lag
+	$(KERNEL_TESTS) loss
+
+bench-inspection: ## an audit of 10,000 tables and 1,000 accounts, and what it costs a client; needs micromamba
+	@$(MAKE) --no-print-directory inspection-test RUN=Large
+
+bench-accuracy: vm programs-accuracy ## how precisely faults match their parameters
 	bin/vmtest -memory 4G -disk 4G -timeout 15m -kernel $(KERNEL) -- bin/accuracy
 
 ##@ Sources

@@ -20,6 +20,7 @@ var controllerMethods = map[string]bool{
 	agentpb.Agent_Watch_FullMethodName:        true, // brief form only
 	agentpb.Agent_Capabilities_FullMethodName: true,
 	agentpb.Agent_Reach_FullMethodName:        true,
+	agentpb.Agent_Metrics_FullMethodName:      true, // without texts, users and clients
 	// This also requires the epoch.
 	agentpb.Shards_SetComparisons_FullMethodName: true,
 	// These return statement text, users and clients. The controller passes them only to authorized users.

@@ -26,6 +26,8 @@ func TestOnlySizingActsOnActiveProbes(t *testing.T) {
 		"agent/internal/resize/start.go":        true, // a primary has no replication work that a decrease could delay
 		"agent/internal/plans/tracker.go":       true, // it asks for plans only while the server answers
 		"agent/internal/inspection/instance.go": true, // likewise for facts; it changes nothing
+		"agent/internal/budget/budget.go":       true, // it declines optional work when connections are scarce
+		"agent/internal/pgfiles/monitor.go":     true, // it reads files only for a server whose probe reports no role
 	}
 	seen := map[string]bool{}
 	components, err := filepath.Glob("../agent/internal/*")

@@ -29,6 +29,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/isolation"
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/lane"
+	"github.com/mooring-dev/mooring/agent/internal/pgfiles"
 	"github.com/mooring-dev/mooring/agent/internal/placement"
 	"github.com/mooring-dev/mooring/agent/internal/plans"
 	"github.com/mooring-dev/mooring/agent/internal/policy"
@@ -98,6 +99,8 @@ type Agent struct {
 	gap       *collect.Gap
 	specs     *collect.Specs
 	errorLogs *errorlog.Monitor
+
+	postgresFiles *pgfiles.Monitor
 
 	fence *fence
 	// certificates is nil unless controllers are served.
@@ -220,6 +223,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	a.commands = fault.NewCommands(cfg.Commands)
 	inspector := fault.NewInspector(h, a.load, a.commands, prober, a.trends)
 	a.faults.Attach(inspector, prober)
+	a.faults.Pods = a.sources.running
 	a.isolation = a.newIsolation(inspector)
 	restrictions := faultsAndCaps{a.faults, a.isolation}
 	a.runtimeSync = writer.NewRuntimeSync(a.writer, a.runtime, restrictions, a.kubelet)
@@ -252,6 +256,9 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	audit, _ := policy.ParseAudit(cfg.Audit) // Validate has checked the names
 	defaults.Audit |= audit
 	a.statements = statement.NewMonitor(h, a.probe, a.records, defaults, log)
+	if cfg.Kubernetes && cfg.Listen != "" { // without a controller, no pod has a policy
+		a.statements.Policies = a.policy.PoliciesOf
+	}
 	sessions, _ := cfg.Sessions.parse() // Validate has checked them
 	a.statements.ConfigureSessions(sessions, prober)
 
@@ -261,6 +268,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	a.resources.Lanes, a.usage.Lanes, a.statements.Lanes = &a.lanes, &a.lanes, &a.lanes
 	a.gap = collect.NewGap(cfg.StateDir)
 	a.errorLogs = errorlog.NewMonitor(h.ProcRoot())
+	a.postgresFiles = pgfiles.NewMonitor(h.ProcRoot())
 	a.intervals = trend.Intervals{Resizing: a.resizes.Resizing, CPUCapped: a.isolation.CPUCapped}
 	a.wireHistory()
 	a.specs = collect.NewSpecs(h, a.runtime, restrictions)
@@ -321,6 +329,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	})
 	wg.Go(func() { a.runArchive(ctx) })
 	wg.Go(func() { a.snapshots.Watch(ctx, a.errorLogs.Update) })
+	wg.Go(func() { a.snapshots.Watch(ctx, a.postgresFiles.Update) })
 	wg.Go(func() {
 		a.snapshots.Watch(ctx, a.inspections.Update)
 		a.inspections.Close()

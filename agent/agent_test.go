@@ -14,6 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/internal/fault"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
 )
@@ -30,15 +34,15 @@ func TestBadRequestsChangeNothingAndSayWhy(t *testing.T) {
 		if s.UID == "" {
 			s.UID = "f1"
 		}
-		_, _, err := a.StartFault(ctx, s, FaultOptions{})
+		_, _, err := a.StartFault(ctx, s, fault.Options{})
 		return err
 	}
-	resize := func(ref string, cpu, mem *int64) error {
-		_, err := a.Resize(ctx, ref, cgroup.Size{CPUMillicores: cpu, MemoryBytes: mem}, ResizeOptions{})
+	setSize := func(ref string, cpu, mem *int64) error {
+		_, err := a.Resize(ctx, ref, cgroup.Size{CPUMillicores: cpu, MemoryBytes: mem}, resize.Options{})
 		return err
 	}
 	pin := func(ref, policy string, node *int) error {
-		_, err := a.Place(ctx, ref, policy, node, PlaceOptions{})
+		_, err := a.Place(ctx, ref, policy, node, placement.Options{})
 		return err
 	}
 	before := f.Content(t)
@@ -48,25 +52,25 @@ func TestBadRequestsChangeNothingAndSayWhy(t *testing.T) {
 		kind error
 		says []string
 	}{
-		{"pin to a node that does not exist", pin("orders", "single-node", new(7)), ErrRefused, []string{"7", "0-1"}},
-		{"pin with a policy that does not exist", pin("orders", "feng-shui", nil), ErrRefused, []string{"feng-shui", "single-node"}},
-		{"pin an unknown instance", pin("nobody", "single-node", nil), ErrInvalid, []string{`"nobody"`, "/db/orders"}},
-		{"pin one of two instances of one name", pin("twin", "single-node", nil), ErrInvalid, []string{"/a/twin", "/b/twin"}},
-		{"pin an instance whose cgroup is not its own", pin("mixed", "single-node", nil), ErrRefused, []string{"sshd"}},
-		{"resize an unknown instance", resize("nobody", new(int64(1000)), nil), ErrInvalid, []string{`"nobody"`}},
-		{"resize beyond the machine's CPUs", resize("orders", new(int64(5000)), nil), ErrRefused, []string{"5 CPUs", "4 CPUs"}},
-		{"resize beyond the machine's memory", resize("orders", nil, new(int64(64)<<30)), ErrRefused, []string{"64Gi", "8Gi"}},
-		{"resize below what is in use", resize("orders", nil, new(int64(256)<<20)), ErrRefused, []string{"400", "--force"}},
-		{"resize nothing", resize("orders", nil, nil), ErrInvalid, []string{"specify a CPU limit, a memory limit or both"}},
-		{"resize to no CPU", resize("orders", new(int64(0)), nil), ErrInvalid, []string{"10m"}},
-		{"fault without duration", fault(chaos.Spec{Kind: "freeze", Instance: "orders"}), ErrInvalid, []string{"duration"}},
-		{"fault with a negative duration", fault(chaos.Spec{Kind: "freeze", Instance: "orders", Duration: -time.Second}), ErrInvalid, []string{"duration", "-1s"}},
-		{"fault of unknown kind", fault(chaos.Spec{Kind: "meteor", Instance: "orders", Duration: time.Second}), ErrInvalid, []string{"meteor", "net-delay"}},
-		{"fault with an unknown parameter", fault(chaos.Spec{Kind: "freeze", Instance: "orders", Duration: time.Second, Params: map[string]string{"depth": "3"}}), ErrInvalid, []string{"depth"}},
-		{"fault on an unknown instance", fault(chaos.Spec{Kind: "freeze", Instance: "nobody", Duration: time.Second}), ErrInvalid, []string{`"nobody"`}},
-		{"fault on one of two instances of one name", fault(chaos.Spec{Kind: "freeze", Instance: "twin", Duration: time.Second}), ErrInvalid, []string{"/a/twin"}},
-		{"network fault in an unknown namespace", fault(chaos.Spec{Kind: "net-delay", Instance: "orders", Duration: time.Second, Params: map[string]string{"delay": "10ms"}}), ErrRefused, []string{"network"}},
-		{"fault with a uid that is a path", fault(chaos.Spec{UID: "../../etc", Kind: "freeze", Instance: "orders", Duration: time.Second}), ErrInvalid, []string{"uid"}},
+		{"pin to a node that does not exist", pin("orders", "single-node", new(7)), reject.ErrRefused, []string{"7", "0-1"}},
+		{"pin with a policy that does not exist", pin("orders", "feng-shui", nil), reject.ErrRefused, []string{"feng-shui", "single-node"}},
+		{"pin an unknown instance", pin("nobody", "single-node", nil), reject.ErrInvalid, []string{`"nobody"`, "/db/orders"}},
+		{"pin one of two instances of one name", pin("twin", "single-node", nil), reject.ErrInvalid, []string{"/a/twin", "/b/twin"}},
+		{"pin an instance whose cgroup is not its own", pin("mixed", "single-node", nil), reject.ErrRefused, []string{"sshd"}},
+		{"resize an unknown instance", setSize("nobody", new(int64(1000)), nil), reject.ErrInvalid, []string{`"nobody"`}},
+		{"resize beyond the machine's CPUs", setSize("orders", new(int64(5000)), nil), reject.ErrRefused, []string{"5 CPUs", "4 CPUs"}},
+		{"resize beyond the machine's memory", setSize("orders", nil, new(int64(64)<<30)), reject.ErrRefused, []string{"64Gi", "8Gi"}},
+		{"resize below what is in use", setSize("orders", nil, new(int64(256)<<20)), reject.ErrRefused, []string{"400", "--force"}},
+		{"resize nothing", setSize("orders", nil, nil), reject.ErrInvalid, []string{"specify a CPU limit, a memory limit or both"}},
+		{"resize to no CPU", setSize("orders", new(int64(0)), nil), reject.ErrInvalid, []string{"10m"}},
+		{"fault without duration", fault(chaos.Spec{Kind: "freeze", Instance: "orders"}), reject.ErrInvalid, []string{"duration"}},
+		{"fault with a negative duration", fault(chaos.Spec{Kind: "freeze", Instance: "orders", Duration: -time.Second}), reject.ErrInvalid, []string{"duration", "-1s"}},
+		{"fault of unknown kind", fault(chaos.Spec{Kind: "meteor", Instance: "orders", Duration: time.Second}), reject.ErrInvalid, []string{"meteor", "net-delay"}},
+		{"fault with an unknown parameter", fault(chaos.Spec{Kind: "freeze", Instance: "orders", Duration: time.Second, Params: map[string]string{"depth": "3"}}), reject.ErrInvalid, []string{"depth"}},
+		{"fault on an unknown instance", fault(chaos.Spec{Kind: "freeze", Instance: "nobody", Duration: time.Second}), reject.ErrInvalid, []string{`"nobody"`}},
+		{"fault on one of two instances of one name", fault(chaos.Spec{Kind: "freeze", Instance: "twin", Duration: time.Second}), reject.ErrInvalid, []string{"/a/twin"}},
+		{"network fault in an unknown namespace", fault(chaos.Spec{Kind: "net-delay", Instance: "orders", Duration: time.Second, Params: map[string]string{"delay": "10ms"}}), reject.ErrRefused, []string{"network"}},
+		{"fault with a uid that is a path", fault(chaos.Spec{UID: "../../etc", Kind: "freeze", Instance: "orders", Duration: time.Second}), reject.ErrInvalid, []string{"uid"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			require.ErrorIs(t, c.err, c.kind)
@@ -86,8 +90,8 @@ func TestAFaultThatCameTooLateIsRefused(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
-	_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: "late", Kind: "freeze", Instance: "orders", Duration: time.Second}, FaultOptions{NotAfter: time.Now().Add(-time.Minute)})
-	require.ErrorIs(t, err, ErrRefused)
+	_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: "late", Kind: "freeze", Instance: "orders", Duration: time.Second}, fault.Options{NotAfter: time.Now().Add(-time.Minute)})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "has passed")
 }
 
@@ -97,10 +101,10 @@ func TestAMissingCapabilityIsRefusedWithItsReason(t *testing.T) {
 	a := f.agent(t)
 	a.capabilities = []state.Capability{{Name: "pin", Detail: "cpuset is not delegated"}}
 	a.tick(t.Context())
-	_, err := a.Place(t.Context(), "orders", "", nil, PlaceOptions{})
-	require.ErrorIs(t, err, ErrRefused)
+	_, err := a.Place(t.Context(), "orders", "", nil, placement.Options{})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "cpuset is not delegated")
-	_, err = a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1000))}, ResizeOptions{})
+	_, err = a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1000))}, resize.Options{})
 	require.ErrorContains(t, err, "not probed")
 }
 
@@ -109,18 +113,18 @@ func TestADryRunShowsTheChangesAndMakesNone(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
 	before := f.Content(t)
-	out, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1000)), MemoryBytes: new(int64(2) << 30)}, ResizeOptions{DryRun: true})
+	out, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1000)), MemoryBytes: new(int64(2) << 30)}, resize.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Len(t, out.Changes, 2)
 	require.Contains(t, strings.Join(out.Changes, "\n"), "50000 100000")
 	require.Equal(t, []string{"400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit"}, out.Reasons)
-	fits, err := a.Fit(t.Context(), "orders", Fit{MemoryBytes: 512 << 20}, FitOptions{DryRun: true})
+	fits, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 512 << 20}, resize.FitOptions{DryRun: true})
 	require.NoError(t, err)
 	require.Equal(t, "memory usage is 476Mi including page cache; 400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit", fits.Step)
-	out, err = a.Place(t.Context(), "orders", "", new(1), PlaceOptions{DryRun: true})
+	out, err = a.Place(t.Context(), "orders", "", new(1), placement.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Contains(t, strings.Join(out.Changes, "\n"), "cpuset.mems")
-	_, lines, err := a.StartFault(t.Context(), chaos.Spec{UID: "dry", Kind: "freeze", Instance: "orders", Duration: time.Second}, FaultOptions{DryRun: true})
+	_, lines, err := a.StartFault(t.Context(), chaos.Spec{UID: "dry", Kind: "freeze", Instance: "orders", Duration: time.Second}, fault.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Len(t, lines, 1)
 	require.Empty(t, a.Snapshot().Faults)
@@ -212,6 +216,6 @@ func TestANodeHasOneAgent(t *testing.T) {
 	_, err := newWith(a.cfg, a.log, f.environment())
 	require.ErrorContains(t, err, fmt.Sprintf("in use by process %d", os.Getpid()))
 	require.Equal(t, before, f.Content(t))
-	_, err = a.Place(t.Context(), "orders", "", new(1), PlaceOptions{DryRun: true})
+	_, err = a.Place(t.Context(), "orders", "", new(1), placement.Options{DryRun: true})
 	require.NoError(t, err, "the first one is not disturbed")
 }

@@ -25,6 +25,7 @@ const maxFormerInstances, maxIncidents, storedDigests = 256, 100, 50
 // wireHistory creates the components that read the steps of a.trends.
 func (a *Agent) wireHistory() {
 	a.findings = findings.NewMonitor(a.trends)
+	a.probes.Prober().Budgets.Latest = a.snapshots.Latest
 	a.findings.Statistics = a.probes.Prober().Statistics
 	a.plans = a.newPlans()
 	a.inspections = a.newInspections()
@@ -33,7 +34,8 @@ func (a *Agent) wireHistory() {
 		StateDir: a.cfg.StateDir, MaxBytes: int64(a.cfg.HistoryMiB) << 20, MinFreePercent: a.cfg.HistoryMinFree,
 		RecordsBytes: int64(a.cfg.RecordsMiB) << 20,
 		NoText:       a.cfg.Statements.NoText, Book: a.trends, Incidents: a.findings.Incidents, Log: a.log,
-		Resume: a.findings.Resume, Plans: a.plans.Plans,
+		PoliciesShowTexts: a.cfg.Statements.Relaxable,
+		Resume:            a.findings.Resume, Baselines: &a.findings.Baselines, Plans: a.plans.Plans,
 	})
 	if store := a.archive.Records(); store != nil {
 		a.records.KeepIn(store)
@@ -111,12 +113,9 @@ func (a *Agent) explainPeriod(
 	if len(p.Points)+len(p.Incidents) == 0 {
 		return explain.Page{}, p.History, reject.Refused(cmp.Or(err, noHistory(q)))
 	}
-	// A step cannot be split, so the window includes all of its last one.
-	if n := len(p.Points); q.Past && n > 0 && p.Points[n-1].End().After(q.To) {
-		q.To = p.Points[n-1].End()
-	}
-	o := explain.Options{Now: q.To, Since: q.To.Sub(q.From), Past: q.Past, Identify: true, Kubectl: usesKubectl(ctx)}
+	o := explain.Options{Now: p.To, Since: p.To.Sub(p.From), Past: q.Past, Identify: true, Kubectl: usesKubectl(ctx)}
 	page := explain.Explain(p.History, o)
+	page.Widened = p.Widened
 	for i := range p.Incidents {
 		p.Incidents[i].Reword(q.Identity, o.Kubectl)
 	}
@@ -132,13 +131,15 @@ func (a *Agent) explainPeriod(
 	if err != nil {
 		page.NotMeasured = append(page.NotMeasured, err.Error())
 	}
-	if !q.Past {
-		page.Evidence = explain.WithProbe(page.Evidence, in)
-		page = a.findings.Peers.Judge(q.ID, time.Now())(page, &p.History)
-		a.findings.AddStatistics(page.Findings, &p.History)
-		a.findings.AddPlans(page.Findings, &p.History, o.Kubectl)
+	if q.Past {
+		return findings.AsFound(page, p.Points, p.Incidents), p.History, nil
 	}
-	return findings.WithIncidents(page, p.Incidents, !q.Past).WithRules(q.Rules), p.History, nil
+
+	page.Evidence = explain.WithProbe(page.Evidence, in)
+	page = a.findings.Peers.Judge(q.ID, time.Now())(page, &p.History)
+	a.findings.AddStatistics(page.Findings, &p.History)
+	a.findings.AddPlans(page.Findings, &p.History, o.Kubectl)
+	return findings.WithIncidents(page, p.Incidents).WithRules(q.Rules), p.History, nil
 }
 
 // noHistory explains why a period has no steps.
@@ -185,7 +186,7 @@ func (a *Agent) incidentsReply(ctx context.Context, q history.Query) *agentpb.Di
 // storedCountersReply presents a period as two readings of counters, so that top shows it like a live interval.
 func (a *Agent) storedCountersReply(ctx context.Context, q history.Query) (*agentpb.DiagnoseReply, error) {
 	p, err := a.archive.Read(ctx, q)
-	sum := trend.Merge(slices.DeleteFunc(p.Points, func(s trend.Summary) bool { return !s.End().After(q.From) }), storedDigests)
+	sum := trend.Merge(slices.DeleteFunc(p.Points, func(s trend.Summary) bool { return !s.End().After(p.From) }), storedDigests)
 	if err != nil || sum.Length == 0 {
 		return nil, reject.Refused(cmp.Or(err, noHistory(q)))
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/cri"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/service"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/numa"
@@ -44,7 +46,7 @@ func TestOtherInstancesAreResizedAndPlacedWhileSystemdHangs(t *testing.T) {
 	a.capabilities = append(a.capabilities, state.Capability{Name: "service-stop", OK: true})
 	a.tick(t.Context())
 	resize := func(name string, millicores int64) error {
-		_, err := a.Resize(t.Context(), name, cgroup.Size{CPUMillicores: &millicores}, ResizeOptions{})
+		_, err := a.Resize(t.Context(), name, cgroup.Size{CPUMillicores: &millicores}, resize.Options{})
 		return err
 	}
 	require.NoError(t, resize("orders", 1500))
@@ -63,7 +65,7 @@ func TestOtherInstancesAreResizedAndPlacedWhileSystemdHangs(t *testing.T) {
 	done := make(chan error, 1)
 	wg.Go(func() {
 		errResize := resize("ledger", 700)
-		_, errPlace := a.Place(ctx, "ledger", numa.SingleNode, nil, PlaceOptions{DryRun: true})
+		_, errPlace := a.Place(ctx, "ledger", numa.SingleNode, nil, placement.Options{DryRun: true})
 		a.resizes.EnforceSizes(ctx, a.Snapshot())
 		done <- errors.Join(errResize, errPlace)
 	})

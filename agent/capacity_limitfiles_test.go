@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 )
 
 // manyInstances is an agent whose node has lines and 200 instances of half a CPU.
@@ -27,7 +28,7 @@ func manyInstances(t testing.TB) (*fixture, *Agent) {
 var moreCPU, lessMemory = cgroup.Size{CPUMillicores: new(int64(1000))}, cgroup.Size{MemoryBytes: new(int64(512) << 20)}
 
 func rehearse(t testing.TB, a *Agent, want cgroup.Size) {
-	_, err := a.Resize(t.Context(), "/db/7", want, ResizeOptions{DryRun: true})
+	_, err := a.Resize(t.Context(), "/db/7", want, resize.Options{DryRun: true})
 	require.NoError(t, err)
 }
 

@@ -18,7 +18,10 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/internal/capacity"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -41,7 +44,7 @@ func TestCapacityIsReservedForRollback(t *testing.T) {
 		return err
 	}
 	grow := func() error {
-		_, err := a.Resize(t.Context(), "ledger", cgroup.Size{MemoryBytes: new(int64(6) << 30)}, ResizeOptions{DryRun: true})
+		_, err := a.Resize(t.Context(), "ledger", cgroup.Size{MemoryBytes: new(int64(6) << 30)}, resize.Options{DryRun: true})
 		return err
 	}
 	a.tick(t.Context())
@@ -64,8 +67,8 @@ func TestCapacityIsReservedForRollback(t *testing.T) {
 	require.NoError(t, reserve(0, 0))
 	require.NoError(t, grow(), "it is certain by now")
 
-	require.ErrorIs(t, reserve(4<<30, time.Hour), ErrInvalid)
-	require.ErrorIs(t, reserve(-1, time.Minute), ErrInvalid)
+	require.ErrorIs(t, reserve(4<<30, time.Hour), reject.ErrInvalid)
+	require.ErrorIs(t, reserve(-1, time.Minute), reject.ErrInvalid)
 	require.ErrorContains(t, reserve(1<<50, time.Minute), "more than this machine has")
 }
 
@@ -89,7 +92,7 @@ func TestConcurrentGrowthReservesCapacityOnce(t *testing.T) {
 	all.Wait()
 	first := slices.Index(errs, nil)
 	require.GreaterOrEqual(t, first, 0, "%v", errs)
-	require.ErrorIs(t, errs[1-first], ErrNoRoom)
+	require.ErrorIs(t, errs[1-first], reject.ErrNoRoom)
 	require.ErrorContains(t, errs[1-first], "the maximum is 3112Mi (3Gi reserved")
 	require.NoError(t, claim(ids[first], false), "who has it may ask again")
 	require.NoError(t, claim(ids[1-first], true))
@@ -105,7 +108,7 @@ type tenant struct {
 type size [2]int64
 
 func (x *tenant) resize(a *Agent, to size) error {
-	_, err := a.Resize(context.Background(), x.id, cgroup.Size{CPUMillicores: &to[0], MemoryBytes: &to[1]}, ResizeOptions{})
+	_, err := a.Resize(context.Background(), x.id, cgroup.Size{CPUMillicores: &to[0], MemoryBytes: &to[1]}, resize.Options{})
 	if err == nil {
 		x.has = to
 	}
@@ -121,7 +124,7 @@ func (x *tenant) turn(a *Agent) error {
 		}
 		return nil
 	}
-	if _, err := a.Reserve(x.id, cgroup.Size{CPUMillicores: &had[0], MemoryBytes: &had[1]}, time.Minute, ReserveOptions{}); err != nil {
+	if _, err := a.Reserve(x.id, cgroup.Size{CPUMillicores: &had[0], MemoryBytes: &had[1]}, time.Minute, capacity.ReserveOptions{}); err != nil {
 		return err
 	}
 	if err := x.resize(a, to); err != nil {
@@ -132,7 +135,7 @@ func (x *tenant) turn(a *Agent) error {
 			return fmt.Errorf("what was kept for it is refused: %w", err)
 		}
 	}
-	_, err := a.Reserve(x.id, cgroup.Size{}, 0, ReserveOptions{})
+	_, err := a.Reserve(x.id, cgroup.Size{}, 0, capacity.ReserveOptions{})
 	return err
 }
 

@@ -13,6 +13,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/policy"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -26,13 +29,13 @@ func TestARaiseAboveRedIsRefusedWithWhatFits(t *testing.T) {
 	f.AddInstance(t, "/db/free", "free")
 	nodetest.Write(t, f.Root+"/cgroup/db/free/cpu.max", "max 100000\n")
 	a := f.agent(t)
-	resize := func(ref string, cpu, memory *int64, o ResizeOptions) error {
+	setSize := func(ref string, cpu, memory *int64, o resize.Options) error {
 		o.DryRun = true
 		_, err := a.Resize(t.Context(), ref, cgroup.Size{CPUMillicores: cpu, MemoryBytes: memory}, o)
 		return err
 	}
 	require.Nil(t, a.Snapshot().Pool)
-	require.NoError(t, resize("orders", new(int64(4000)), new(int64(8)<<30), ResizeOptions{}), "without a class there are no lines")
+	require.NoError(t, setSize("orders", new(int64(4000)), new(int64(8)<<30), resize.Options{}), "without a class there are no lines")
 
 	a.cfg.Pool.Class = "dedicated"
 	a.tick(t.Context())
@@ -45,23 +48,23 @@ func TestARaiseAboveRedIsRefusedWithWhatFits(t *testing.T) {
 	require.EqualValues(t, 1, pb.GetPlaces()[5].GetNumaNode())
 
 	// 90 % of four CPUs without the other's half.
-	require.NoError(t, resize("orders", new(int64(3100)), nil, ResizeOptions{}))
-	err := resize("orders", new(int64(3101)), nil, ResizeOptions{})
-	require.ErrorIs(t, err, ErrRefused)
+	require.NoError(t, setSize("orders", new(int64(3100)), nil, resize.Options{}))
+	err := setSize("orders", new(int64(3101)), nil, resize.Options{})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "the maximum is 3.1 CPUs")
 	require.ErrorContains(t, err, "--above-red")
-	require.ErrorIs(t, resize("orders", new(int64(3101)), nil, ResizeOptions{Force: true, Raw: true}), ErrRefused, "nothing else allows it")
-	require.NoError(t, resize("orders", new(int64(3101)), nil, ResizeOptions{AboveRed: true}))
-	require.ErrorContains(t, resize("orders", nil, new(int64(6)<<30), ResizeOptions{}), "the maximum is 5160Mi")
-	require.NoError(t, resize("free", new(int64(4000)), nil, ResizeOptions{}), "who had no limit has less now")
+	require.ErrorIs(t, setSize("orders", new(int64(3101)), nil, resize.Options{Force: true, Raw: true}), reject.ErrRefused, "nothing else allows it")
+	require.NoError(t, setSize("orders", new(int64(3101)), nil, resize.Options{AboveRed: true}))
+	require.ErrorContains(t, setSize("orders", nil, new(int64(6)<<30), resize.Options{}), "the maximum is 5160Mi")
+	require.NoError(t, setSize("free", new(int64(4000)), nil, resize.Options{}), "who had no limit has less now")
 
 	// Somebody else has taken the room since the last look.
 	nodetest.Write(t, f.Root+"/cgroup/db/ledger/cpu.max", "350000 100000\n")
-	require.ErrorContains(t, resize("orders", new(int64(600)), nil, ResizeOptions{}), "it cannot grow beyond its current 0.5 CPUs")
-	require.NoError(t, resize("orders", new(int64(400)), nil, ResizeOptions{}), "less is always possible")
+	require.ErrorContains(t, setSize("orders", new(int64(600)), nil, resize.Options{}), "it cannot grow beyond its current 0.5 CPUs")
+	require.NoError(t, setSize("orders", new(int64(400)), nil, resize.Options{}), "less is always possible")
 	nodetest.Write(t, f.Root+"/cgroup/db/ledger/memory.max", fmt.Sprintln(int64(8)<<30))
-	require.ErrorContains(t, resize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())), ResizeOptions{}), "it cannot grow beyond its current 1Gi")
-	require.NoError(t, resize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())-1), ResizeOptions{}), "which is what the kernel makes of it")
+	require.ErrorContains(t, setSize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())), resize.Options{}), "it cannot grow beyond its current 1Gi")
+	require.NoError(t, setSize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())-1), resize.Options{}), "which is what the kernel makes of it")
 }
 
 // TestGrowthIsLimitedByTheNUMANode is on a machine of two nodes with two CPUs and 4 GiB each.
@@ -70,36 +73,36 @@ func TestGrowthIsLimitedByTheNUMANode(t *testing.T) {
 	in := f.AddInstance(t, "/db/orders", "orders")
 	k := &kernel{t: t, dir: f.Root + "/cgroup/db/orders"}
 	a := f.agent(t)
-	resize := func(cpu, memory int64) error {
-		_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: &cpu, MemoryBytes: &memory}, ResizeOptions{DryRun: true, AboveRed: true})
+	setSize := func(cpu, memory int64) error {
+		_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: &cpu, MemoryBytes: &memory}, resize.Options{DryRun: true, AboveRed: true})
 		return err
 	}
-	require.NoError(t, resize(3000, 6<<30), "it may use both")
+	require.NoError(t, setSize(3000, 6<<30), "it may use both")
 	k.set("2-3", "1")
 	for _, class := range []string{"", "dense"} {
 		a.cfg.Pool.Class = class
 		a.tick(t.Context())
-		require.NoError(t, resize(2000, 4<<30))
-		err := resize(2001, 4<<30)
-		require.ErrorIs(t, err, ErrRefused)
+		require.NoError(t, setSize(2000, 4<<30))
+		err := setSize(2001, 4<<30)
+		require.ErrorIs(t, err, reject.ErrRefused)
 		require.Equal(t, codes.OutOfRange, status.Code(statusOf(err)), "controllers go by it")
 		require.ErrorContains(t, err, "a limit of 2.001 CPUs exceeds the 2 CPUs of NUMA node 1, where it is")
 		require.ErrorContains(t, err, "minimal-nodes")
-		require.ErrorContains(t, resize(2000, 5<<30), "a limit of 5Gi exceeds the 4Gi")
+		require.ErrorContains(t, setSize(2000, 5<<30), "a limit of 5Gi exceeds the 4Gi")
 	}
 	// What is above the node's red line as well is refused for that: controllers go by it.
-	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(5) << 30)}, ResizeOptions{DryRun: true})
+	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(5) << 30)}, resize.Options{DryRun: true})
 	require.ErrorContains(t, err, "would put NUMA node 1 above its red line")
-	require.ErrorIs(t, err, ErrNoRoom)
-	require.ErrorIs(t, resize(2000, 9<<30), ErrNoRoom)
+	require.ErrorIs(t, err, reject.ErrNoRoom)
+	require.ErrorIs(t, setSize(2000, 9<<30), reject.ErrNoRoom)
 	nodetest.Write(t, k.dir+"/memory.max", fmt.Sprintln(int64(6)<<30))
-	require.NoError(t, resize(2000, 5<<30), "less than it has is always possible")
+	require.NoError(t, setSize(2000, 5<<30), "less than it has is always possible")
 	nodetest.Write(t, k.dir+"/memory.max", fmt.Sprintln(int64(1)<<30))
 
 	in.Declared = &state.Declared{Policy: "db/large", NUMA: state.NUMAMinimalNodes}
 	a.discovery.Invalidate()
 	a.tick(t.Context())
-	require.NoError(t, resize(3000, 6<<30), "it is placed on both then")
+	require.NoError(t, setSize(3000, 6<<30), "it is placed on both then")
 }
 
 func TestRejectedGrowthSuggestsAnotherNUMANode(t *testing.T) {
@@ -113,12 +116,12 @@ func TestRejectedGrowthSuggestsAnotherNUMANode(t *testing.T) {
 	a := f.agent(t)
 	a.cfg.Pool.Class = "standard"
 	a.tick(t.Context())
-	resize := func(memory int64) error {
-		_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: &memory}, ResizeOptions{DryRun: true})
+	setSize := func(memory int64) error {
+		_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: &memory}, resize.Options{DryRun: true})
 		return err
 	}
-	require.ErrorContains(t, resize(2<<30), "would put NUMA node 1 above its red line threshold of 88%: the maximum is 1044Mi; NUMA node 0 has enough capacity; see")
-	require.NotContains(t, resize(3<<30).Error(), "has enough capacity", "it would be above its blue line there")
+	require.ErrorContains(t, setSize(2<<30), "would put NUMA node 1 above its red line threshold of 88%: the maximum is 1044Mi; NUMA node 0 has enough capacity; see")
+	require.NotContains(t, setSize(3<<30).Error(), "has enough capacity", "it would be above its blue line there")
 }
 
 // TestPreviousSizeCanBeRestored is on the same machine: a pod's limits may be above what its node
@@ -131,7 +134,7 @@ func TestPreviousSizeCanBeRestored(t *testing.T) {
 	nodetest.Write(t, k.dir+"/memory.max", fmt.Sprintln(int64(16)<<30))
 	k.set("2-3", "1")
 	a := f.agent(t)
-	resize := func(cpu, memory int64, back bool) error {
+	setSize := func(cpu, memory int64, back bool) error {
 		_, err := NewServer(a, a.log).Apply(t.Context(), &agentpb.ApplyRequest{
 			Instance: "orders", AboveRed: true, GivesBack: back, Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{CpuMillicores: &cpu, MemoryBytes: &memory}},
 		})
@@ -140,15 +143,15 @@ func TestPreviousSizeCanBeRestored(t *testing.T) {
 	for _, class := range []string{"", "dense"} {
 		a.cfg.Pool.Class = class
 		a.tick(t.Context())
-		require.NoError(t, resize(1000, 2<<30, false))
-		require.ErrorContains(t, resize(1000, 6<<30, false), "a limit of 6Gi exceeds the 4Gi of NUMA node 1")
-		require.ErrorContains(t, resize(5000, 2<<30, false), "more than this machine has")
-		require.NoError(t, resize(5000, 16<<30, true))
+		require.NoError(t, setSize(1000, 2<<30, false))
+		require.ErrorContains(t, setSize(1000, 6<<30, false), "a limit of 6Gi exceeds the 4Gi of NUMA node 1")
+		require.ErrorContains(t, setSize(5000, 2<<30, false), "more than this machine has")
+		require.NoError(t, setSize(5000, 16<<30, true))
 		a.tick(t.Context())
 		in, err := a.Snapshot().Find("orders")
 		require.NoError(t, err)
 		require.EqualValues(t, 16<<30, in.Resources.MemoryLimitBytes)
-		require.Error(t, resize(0, 16<<30, true), "nobody had that")
+		require.Error(t, setSize(0, 16<<30, true), "nobody had that")
 	}
 }
 
@@ -158,7 +161,7 @@ func TestNodePoolThresholdsOverrideFlagsAndPersist(t *testing.T) {
 	a := f.agent(t)
 	a.cfg.Pool.Class = "dense"
 	lines := pool.Rules{Class: "standard", Overcommit: 2, CPU: []float64{0.5, 0.6, 0.7}, Memory: []float64{0.5, 0.6, 0.7}, From: "core"}
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Lines: &lines}, false))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Lines: &lines}, false))
 	for range 2 {
 		a.tick(t.Context())
 		p := a.Snapshot().Pool
@@ -171,14 +174,14 @@ func TestNodePoolThresholdsOverrideFlagsAndPersist(t *testing.T) {
 		a = f.agent(t)
 		a.cfg.Pool.Class = "dense"
 	}
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d2"}, false))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d2"}, false))
 	a.tick(t.Context())
 	require.Equal(t, "dense", a.Snapshot().Pool.Class, "without a NodePool the flags hold")
 	require.Empty(t, a.Snapshot().Pool.NodePool)
 
 	// What this agent cannot follow is said, and its own lines hold meanwhile.
 	for name, bad := range map[string]pool.Rules{"cosy": {Class: "cosy", CPU: lines.CPU, Memory: lines.Memory}, "no density class": {CPU: lines.CPU, Memory: lines.Memory}, "overcommit 101": {Class: "dense", Overcommit: 101, CPU: lines.CPU, Memory: lines.Memory}} {
-		require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d3", Lines: &bad}, false))
+		require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d3", Lines: &bad}, false))
 		a.tick(t.Context())
 		require.Equal(t, "dense", a.Snapshot().Pool.Class)
 		require.Equal(t, "d3"+agentpb.Partial, a.Snapshot().PolicyDigest)

@@ -15,6 +15,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
@@ -84,7 +85,7 @@ func TestEveryChangeClass(t *testing.T) {
 			}
 			await(false)
 			spec := chaos.Spec{UID: c.kind, Kind: c.kind, Instance: instance, Duration: 5 * time.Minute, Params: c.params}
-			_, _, err := a.StartFault(t.Context(), spec, FaultOptions{})
+			_, _, err := a.StartFault(t.Context(), spec, fault.Options{})
 			require.NoError(t, err)
 			await(true)
 			f, err := a.StopFault(spec.UID)
@@ -97,7 +98,7 @@ func TestEveryChangeClass(t *testing.T) {
 	t.Run("process-kill", func(t *testing.T) {
 		require.True(t, db.Alive())
 		spec := chaos.Spec{UID: "kill", Kind: "process-kill", Instance: instance, Duration: time.Minute}
-		_, _, err := a.StartFault(t.Context(), spec, FaultOptions{})
+		_, _, err := a.StartFault(t.Context(), spec, fault.Options{})
 		require.NoError(t, err)
 		require.Eventually(t, func() bool { return !db.Alive() }, time.Minute, 20*time.Millisecond)
 	})

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"cmp"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -50,14 +51,17 @@ func TestCompatRestartFiles(t *testing.T) {
 	})
 }
 
-// The directory "cluster" is the state of a node on which one PostgreSQL pod was placed, resized and delayed twice.
+// Each directory "cluster" is the whole state of a node with PostgreSQL pods. Other packages test their files in it.
 func TestCompatStateOfARealNode(t *testing.T) {
-	dir := compat.Copy(t, "testdata/release-v0.3.0/cluster")
-	require.Empty(t, compatJournal(t, dir))
-	require.Equal(t, uint64(1885663096995840), openFence(dir, nil).Highest())
-	profiles := capacity.OpenProfiles(dir, slog.New(slog.DiscardHandler))
-	require.Empty(t, profiles.Notes())
-	require.NotEqual(t, capacity.OpenProfiles(t.TempDir(), nil).Book(), profiles.Book())
+	for release, epoch := range map[string]uint64{"release-v0.3.0": 1885663096995840, "release-v0.8.0": 1886568083095552} {
+		dir := compat.Copy(t, filepath.Join("testdata", release, "cluster"))
+		require.Empty(t, compatJournal(t, dir))
+		require.Equal(t, epoch, openFence(dir, nil).Highest())
+
+		profiles := capacity.OpenProfiles(dir, slog.New(slog.DiscardHandler))
+		require.Empty(t, profiles.Notes())
+		require.NotEqual(t, capacity.OpenProfiles(t.TempDir(), nil).Book(), profiles.Book())
+	}
 }
 
 func TestCompatEveryStateFileHasAFixture(t *testing.T) {
@@ -123,4 +127,28 @@ func compatStateNames(t *testing.T) (names []string) {
 		require.NoError(t, err, "the state file name %s is not a constant", name)
 	}
 	return names
+}
+
+func TestStoredNetworkFaultWithoutANamespaceEndsUnverified(t *testing.T) {
+	f := newFixture(t)
+	first := f.agent(t)
+	record := fmt.Sprintf(`{"id":"old","kind":"fault/net-delay","instance":"/db/orders","bootId":%q,"deadline":1,
+		"changes":[{"class":"net","net":{"link":7,"name":"veth7","delay":1000000,"deadline":1}}],
+		"meta":{"fault":{"uid":"old","kind":"net-delay"},"before":{"interface veth7":["qdisc noqueue none parent root"]}}}`,
+		first.host.BootID())
+	first.Close()
+
+	j, err := journal.Open(first.cfg.StateDir)
+	require.NoError(t, err)
+	require.NoError(t, j.Append("old", []byte(record)))
+	require.NoError(t, j.Close())
+
+	second := f.agent(t)
+	ended, err := second.StopFault("old")
+	require.NoError(t, err)
+	require.False(t, ended.Verified)
+	require.Contains(t, ended.Err, "interface veth7")
+
+	second.Close()
+	require.Empty(t, compatJournal(t, first.cfg.StateDir))
 }

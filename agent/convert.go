@@ -14,6 +14,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/active"
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/internal/policy"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
+	"github.com/mooring-dev/mooring/agent/internal/writer"
 	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -103,6 +105,8 @@ func instanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 	r.Diagnosis = diagnosisToPB(s.Diagnosis)
 	r.Active = activeToPB(s.Active)
 	r.Autoscale, r.CacheProblem = autoscaleToPB(s.Autoscale), s.CacheProblem
+	r.BackupRunning = s.BackupRunning
+	r.Configured = configuredToPB(s.Configured)
 	statementsToPB(r, s.Statements)
 	for _, o := range s.Operations {
 		r.Operations = append(r.Operations, &agentpb.Operation{Name: o.Name, Error: o.Error, Count: o.Count, Sum: durationpb.New(o.Sum)})
@@ -237,20 +241,20 @@ func checkTimes(d *agentpb.FaultSpec) error {
 }
 
 // outcomeToPB returns nil if o is nil, as it is after a failed request.
-func outcomeToPB(o *Outcome) *agentpb.ApplyReply {
+func outcomeToPB(o *writer.Outcome) *agentpb.ApplyReply {
 	if o == nil {
 		return nil
 	}
 	return &agentpb.ApplyReply{Instance: sanitizeUTF8(o.Instance), Changes: sanitizeAllUTF8(o.Changes), Reasons: sanitizeAllUTF8(o.Reasons), Resources: resourcesToPB(o.Resources)}
 }
 
-func fittingToPB(f *Fitting) *agentpb.ApplyReply {
+func fittingToPB(f *resize.Fitting) *agentpb.ApplyReply {
 	if f == nil {
 		return nil
 	}
 	return &agentpb.ApplyReply{Instance: sanitizeUTF8(f.Instance), Fitting: &agentpb.Fitting{
 		Done: f.Done, Step: sanitizeUTF8(f.Step), MemoryBytes: f.MemoryBytes, CacheBytes: f.CacheBytes, KeepsKeys: true,
-		StepPercent: f.StepPercent,
+		StepPercent: f.StepPercent, ChecksCache: true,
 	}}
 }
 
@@ -278,6 +282,7 @@ func activeToPB(s *state.Active) *agentpb.Active {
 	if x := s.Replication; x != nil {
 		r.Replication = &agentpb.Replication{Upstream: x.Upstream, Group: x.Group}
 	}
+	r.Durability = durabilityToPB(s.Durability)
 	if s.Lag != nil {
 		r.Lag = durationpb.New(*s.Lag)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/agent/internal/writer"
 	"github.com/mooring-dev/mooring/agent/record"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -61,7 +62,7 @@ func TestBytesFromOutsideCannotSpoilAReply(t *testing.T) {
 		"counters": countersToPB(snap, "", 100),
 		"record":   told,
 		"page":     pageToPB(explain.Page{ID: bad, Name: bad, Checked: notes, Findings: []explain.Finding{{Title: bad, Evidence: notes, Next: bad}}}),
-		"outcome":  outcomeToPB(&Outcome{Instance: bad, Changes: notes, Reasons: notes}),
+		"outcome":  outcomeToPB(&writer.Outcome{Instance: bad, Changes: notes, Reasons: notes}),
 	} {
 		_, err := proto.Marshal(m)
 		require.NoError(t, err, name)

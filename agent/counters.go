@@ -158,7 +158,7 @@ func pageToPB(p explain.Page) *agentpb.ExplainReply {
 	r := &agentpb.ExplainReply{
 		Instance: sanitizeUTF8(p.ID), Name: sanitizeUTF8(p.Name), Engine: p.Engine, From: timeToPB(p.From), To: timeToPB(p.To), History: durationpb.New(p.History),
 		Checked: sanitizeAllUTF8(p.Checked), NotMeasured: sanitizeAllUTF8(p.NotMeasured),
-		Verdict: explain.VerdictMessage(p.Result()),
+		Verdict: explain.VerdictMessage(p.Result()), Widened: p.Widened,
 	}
 	for _, f := range p.Findings {
 		r.Findings = append(r.Findings, f.Message())

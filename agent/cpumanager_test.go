@@ -14,6 +14,8 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -34,7 +36,7 @@ func besideKubelet(t *testing.T) (f *fixture, a *Agent, cpus func(string)) {
 func TestAPodIsPinnedWithinWhatItsKubeletShares(t *testing.T) {
 	f, a, cpus := besideKubelet(t)
 	pin := func(name string, node int) (string, error) {
-		out, err := a.Place(t.Context(), name, "", &node, PlaceOptions{DryRun: true})
+		out, err := a.Place(t.Context(), name, "", &node, placement.Options{DryRun: true})
 		if err != nil {
 			return "", err
 		}
@@ -61,12 +63,12 @@ func TestAPodIsPinnedWithinWhatItsKubeletShares(t *testing.T) {
 	require.Contains(t, got, `"2"`)
 	cpus(`{"policyName":"static","defaultCpuSet":"0-1","entries":{"u2":{"db":"2-3"}},"checksum":4}`)
 	_, err = pin("orders", 1)
-	require.ErrorIs(t, err, ErrRefused, "all of that node is another pod's")
+	require.ErrorIs(t, err, reject.ErrRefused, "all of that node is another pod's")
 
 	// What a pod has alone is left as it is.
 	cpus(`{"policyName":"static","defaultCpuSet":"0,2-3","entries":{"u1":{"db":"1"}},"checksum":4}`)
 	_, err = pin("orders", 0)
-	require.ErrorIs(t, err, ErrRefused)
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "exclusively")
 	cpus(`{"policyName":"static","defaultCpuSet":"0-3","checksum":4}`)
 	nodetest.Write(t, filepath.Join(f.Root, "proc/1/root", nodetest.MemoryManagerState), `{"policyName":"Static","entries":{"u1":{"db":[{"numaAffinity":[0],"type":"memory","size":1}]}},"checksum":4}`)
@@ -96,7 +98,7 @@ func TestAKubeletWithADirectoryOfItsOwnIsSeen(t *testing.T) {
 			nodetest.Write(t, filepath.Join(f.Root, "proc/1/mountinfo"), "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:55 / "+dir+"/pods/u9/volumes/"+volume+" rw - tmpfs tmpfs rw\n")
 			nodetest.Write(t, filepath.Join(host, dir, "cpu_manager_state"), `{"policyName":"static","defaultCpuSet":"0-1,3","entries":{"u2":{"db":"2"}},"checksum":4}`)
 			defer func() { require.NoError(t, os.Remove(filepath.Join(host, dir, "cpu_manager_state"))) }()
-			out, err := a.Place(t.Context(), "orders", "", new(1), PlaceOptions{DryRun: true})
+			out, err := a.Place(t.Context(), "orders", "", new(1), placement.Options{DryRun: true})
 			require.NoError(t, err)
 			require.Contains(t, out.Changes[0], `"3"`, "another pod has CPU 2 alone")
 		})
@@ -124,7 +126,7 @@ func TestReservedCPUsSurviveAKubeletRestart(t *testing.T) {
 	a.kubelet.Refresh()
 	require.Equal(t, "0", a.kubelet.State().Reserved.String())
 	require.Contains(t, a.kubelet.State().PinDetail, "CPUs 1-3,")
-	out, err := a.Place(t.Context(), "orders", "", new(0), PlaceOptions{DryRun: true})
+	out, err := a.Place(t.Context(), "orders", "", new(0), placement.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Contains(t, out.Changes[0], `"1"`)
 

@@ -77,10 +77,11 @@ func (a *Agent) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.D
 		if err != nil && len(p.Points) == 0 { // otherwise the missing steps show as a gap
 			return nil, reject.Refused(err)
 		}
+		page := explain.Page{From: p.From, To: p.To, Widened: p.Widened}
 		if r.GetDigest() != "" {
-			return detailReply(p.History, explain.Page{From: q.From, To: q.To}, r.GetDigest()), nil
+			return detailReply(p.History, page, r.GetDigest()), nil
 		}
-		return diagnoseReply(p.History, explain.Page{From: q.From, To: q.To}, digests), nil
+		return diagnoseReply(p.History, page, digests), nil
 	}
 	a.usage.WatchPeers(x.ID)
 	page, h, err := a.explainPeriod(ctx, q, explain.Page.WithAnonymousNeighbors)
@@ -160,7 +161,7 @@ func diagnosisToPB(d *state.Diagnosis) *agentpb.Diagnosis {
 	for _, f := range d.Findings {
 		r.Findings = append(r.Findings, &agentpb.Finding{
 			Kind: f.Kind, Severity: f.Severity, Title: sanitizeUTF8(f.Title), Since: timeToPB(f.Since), Until: timeToPB(f.Until),
-			Digest: f.Digest,
+			Digest: f.Digest, Recovered: timeToPB(f.Recovered),
 		})
 	}
 	return r

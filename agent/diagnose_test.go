@@ -2,6 +2,7 @@ package agent
 
 import (
 	"net"
+	"slices"
 	"testing"
 	"time"
 
@@ -17,13 +18,15 @@ import (
 var diagnosisStart = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // twoTenants has an hour of history. shop/orders-0 was throttled in the first ten minutes, and has a neighbor now.
-func twoTenants(t *testing.T) *Server {
+func twoTenants(t *testing.T) *Server { return twoTenantsThrottledFor(t, 10*time.Minute) }
+
+func twoTenantsThrottledFor(t *testing.T, length time.Duration) *Server {
 	a := bareAgent(t)
 	for second := 0; second <= 3600; second += 10 {
 		snap := busy(diagnosisStart.Add(time.Duration(second)*time.Second), second)
 		own := &snap.Instances[0]
 		own.Namespace, own.Pod, own.Declared = "shop", "orders-0", &state.Declared{Policy: "shop/orders"}
-		own.Resources.CPUThrottled = min(own.Resources.CPUThrottled, 10*time.Minute)
+		own.Resources.CPUThrottled = min(own.Resources.CPUThrottled, length)
 		own.Isolation = &state.Isolation{Neighbors: []state.NoisyNeighbor{{
 			Resource: state.SharedCPU, Pod: "payroll/batch", Evidence: "payroll usage", Action: "payroll grade", Since: snap.Time,
 		}}}
@@ -69,7 +72,9 @@ func TestDiagnoseLooksBack(t *testing.T) {
 		return reply.String()
 	}
 	past := at(7 * time.Minute)
-	require.Contains(t, past, "kubectl mooring resize -n shop --policy orders")
+	require.Contains(t, past, "cpu-throttled")
+	require.NotContains(t, past, "kubectl mooring resize", "the throttling has ended since")
+	require.Contains(t, past, "widened:true")
 	require.Contains(t, past, "5-minute steps")
 	require.NotContains(t, past, "noisy-neighbor")
 	ended, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{
@@ -85,22 +90,28 @@ func TestDiagnoseLooksBack(t *testing.T) {
 }
 
 func TestAdviceIsWordedForTheCaller(t *testing.T) {
-	s := twoTenants(t)
+	s := twoTenantsThrottledFor(t, time.Hour)
+	throttling := func(r *agentpb.ExplainReply) *agentpb.Finding {
+		i := slices.IndexFunc(r.Findings, func(f *agentpb.Finding) bool { return f.Kind == "cpu-throttled" })
+		require.GreaterOrEqual(t, i, 0)
+		return r.Findings[i]
+	}
 	from := func(listener net.Addr) *agentpb.ExplainReply {
 		reply, err := s.Diagnose(peer.NewContext(t.Context(), &peer.Peer{LocalAddr: listener}), &agentpb.DiagnoseRequest{
-			Namespace: "shop", Pod: "orders-0", Until: timestamppb.New(diagnosisStart.Add(7 * time.Minute)),
+			Namespace: "shop", Pod: "orders-0",
 		})
 		require.NoError(t, err)
 		return reply.Explain
 	}
 	local, remote := from(&net.UnixAddr{Net: "unix"}), from(&net.TCPAddr{})
-	require.Contains(t, local.Findings[0].Next, "mooringctl top")
+	require.Contains(t, throttling(local).Next, "mooringctl top")
 	require.False(t, local.ForKubectl)
-	require.Contains(t, remote.Findings[0].Next, "kubectl mooring top")
+	require.Contains(t, throttling(remote).Next, "kubectl mooring top")
+	require.Contains(t, throttling(remote).Next, "kubectl mooring resize -n shop --policy orders")
 	require.True(t, remote.ForKubectl)
 	require.NotContains(t, remote.String(), "mooringctl")
-	require.Equal(t, "raise-cpu", remote.Findings[0].Advice[0].Action)
-	require.Equal(t, "cpu", remote.Findings[0].Cause.GetResource())
+	require.Equal(t, "raise-cpu", throttling(remote).Advice[0].Action)
+	require.Equal(t, "cpu", throttling(remote).Cause.GetResource())
 }
 
 func TestCountersOfAPastWindow(t *testing.T) {

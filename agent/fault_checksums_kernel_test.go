@@ -52,7 +52,7 @@ func TestPostgresNoticesCorruptReads(t *testing.T) {
 		UID: "1", Kind: "disk-corruption", Instance: "orders", Duration: time.Minute,
 		Params: map[string]string{"accept": "damage", "percent": "100"},
 	}
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
 	require.NoError(t, a.handlers.Of(change.IO).(fault.Renewer).Renew(time.Minute)) // nobody renews leases here
 	require.True(t, client.Query(all).Error, "a page with a wrong byte is no page")

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
@@ -78,7 +79,7 @@ func (a *Agent) breakAs(t *testing.T, uid, text string) error {
 		name, value, _ := strings.Cut(p, "=")
 		spec.Params[name] = value
 	}
-	_, _, err := a.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err := a.StartFault(t.Context(), spec, fault.Options{})
 	return err
 }
 

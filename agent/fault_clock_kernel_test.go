@@ -15,6 +15,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/fault"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/proc"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
@@ -46,14 +47,14 @@ func TestPostgresHasAWrongClockUntilTheFaultOrTheServerEnds(t *testing.T) {
 	}
 
 	serverIs(os.Getpid())
-	_, _, err := a.StartFault(t.Context(), spec, FaultOptions{DryRun: true})
-	require.ErrorIs(t, err, ErrRefused, "a program in Go")
+	_, _, err := a.StartFault(t.Context(), spec, fault.Options{DryRun: true})
+	require.ErrorIs(t, err, reject.ErrRefused, "a program in Go")
 
 	serverIs(slices.Min(kerneltest.PIDs(t, db.Cgroup)))
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{DryRun: true})
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{DryRun: true})
 	require.NoError(t, err)
 	require.False(t, ahead())
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
 	require.True(t, ahead())
 	f, err := a.StopFault("1")
@@ -64,7 +65,7 @@ func TestPostgresHasAWrongClockUntilTheFaultOrTheServerEnds(t *testing.T) {
 	require.Empty(t, f.Residue)
 
 	spec.UID = "2"
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
 	require.NoError(t, syscall.Kill(in.MainPID, syscall.SIGINT))
 	require.Eventually(t, func() bool { return len(a.faults.Unfinished()) == 0 }, 45*time.Second, 100*time.Millisecond, "it would have no effect on the next server")

@@ -42,7 +42,7 @@ func TestTheNextContainerHasAFaultOnlyWhenItIsBegunAgain(t *testing.T) {
 	file := filepath.Join(in.DataDir, "folder/table")
 	require.NoError(t, os.WriteFile(file, []byte("rows"), 0o600))
 	begin := func(uid, kind string, params map[string]string) {
-		_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: uid, Kind: kind, Instance: "orders", Duration: time.Minute, Params: params}, FaultOptions{})
+		_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: uid, Kind: kind, Instance: "orders", Duration: time.Minute, Params: params}, fault.Options{})
 		require.NoError(t, err)
 	}
 	begin("cpu", "cpu-throttle", map[string]string{"cpu": "0.5"})

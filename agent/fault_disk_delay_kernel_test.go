@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 	"github.com/mooring-dev/mooring/chaos"
@@ -24,11 +25,11 @@ func TestADelayedVolumeGetsItsTableBack(t *testing.T) {
 	a.tick(t.Context())
 	before := v.Table(t)
 	spec := chaos.Spec{UID: "1", Kind: "disk-delay", Instance: "orders", Duration: time.Minute, Params: map[string]string{"delay": "20ms"}}
-	_, changes, err := a.StartFault(t.Context(), spec, FaultOptions{DryRun: true})
+	_, changes, err := a.StartFault(t.Context(), spec, fault.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Len(t, changes, 1)
 	require.Equal(t, before, v.Table(t), "a dry run changes nothing")
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
 	require.NotEqual(t, before, v.Table(t))
 	kerneltest.Run(t, "dd", "if=/dev/zero", "of="+v.Mount+"/file", "bs=4k", "count=4", "oflag=dsync")
@@ -41,7 +42,7 @@ func TestADelayedVolumeGetsItsTableBack(t *testing.T) {
 
 	// The next agent has nothing but what this one has on its disk.
 	spec.UID = "2"
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
 	require.NotEqual(t, before, v.Table(t))
 	cfg := a.cfg

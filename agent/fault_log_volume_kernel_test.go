@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
@@ -38,7 +39,7 @@ func TestALogOnAVolumeOfItsOwnIsFull(t *testing.T) {
 		return cmd.Run()
 	}
 	require.NoError(t, write(log))
-	_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: "full", Kind: "disk-full", Instance: "orders", Duration: time.Minute, Params: map[string]string{"path": "pg_wal"}}, FaultOptions{})
+	_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: "full", Kind: "disk-full", Instance: "orders", Duration: time.Minute, Params: map[string]string{"path": "pg_wal"}}, fault.Options{})
 	require.NoError(t, err)
 	require.Error(t, write(log))
 	require.NoError(t, write(in.DataDir), "the data has room")

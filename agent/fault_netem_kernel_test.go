@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
 	"github.com/mooring-dev/mooring/chaos"
@@ -48,7 +49,7 @@ func TestWithoutNetemPacketsAreLostAndNotLate(t *testing.T) {
 				spec.Params[p.Name] = p.Example
 			}
 		}
-		_, _, err := a.StartFault(t.Context(), spec, FaultOptions{})
+		_, _, err := a.StartFault(t.Context(), spec, fault.Options{})
 		require.NoError(t, err, k.Name)
 		require.NotEqual(t, before, tool(t, podQdiscs), k.Name)
 		f, err := a.StopFault(k.Name)

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/agent/internal/fault"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
 	"github.com/mooring-dev/mooring/chaos"
@@ -25,11 +27,11 @@ func TestOneProcessOfPostgresHangs(t *testing.T) {
 	a.capabilities = append(a.capabilities, state.Capability{Name: "process-kill", OK: true})
 	a.tick(t.Context())
 	spec := chaos.Spec{UID: "1", Kind: "process-hang", Instance: "orders", Duration: time.Minute, Params: map[string]string{"process": "archiver"}}
-	_, _, err := a.StartFault(t.Context(), spec, FaultOptions{})
-	require.ErrorIs(t, err, ErrRefused)
+	_, _, err := a.StartFault(t.Context(), spec, fault.Options{})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, `"postgres: logical replication launcher"`)
 	spec.Params["process"] = "postgres"
-	_, changes, err := a.StartFault(t.Context(), spec, FaultOptions{DryRun: true})
+	_, changes, err := a.StartFault(t.Context(), spec, fault.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Contains(t, changes[0], `("postgres")`, "its first process alone is called that")
 
@@ -39,7 +41,7 @@ func TestOneProcessOfPostgresHangs(t *testing.T) {
 		return slices.Contains(r.Types, 'D')
 	}
 	spec.Params["process"] = "checkpointer"
-	_, changes, err = a.StartFault(t.Context(), spec, FaultOptions{})
+	_, changes, err = a.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
 	require.Contains(t, changes[0], `"postgres: checkpointer"`)
 	client.Start(kerneltest.Message('Q', "CHECKPOINT\x00"))
@@ -54,7 +56,7 @@ func TestOneProcessOfPostgresHangs(t *testing.T) {
 
 	// The next agent has nothing but what this one has on its disk.
 	spec.UID = "2"
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
 	cfg := a.cfg
 	cfg.StateDir = t.TempDir()

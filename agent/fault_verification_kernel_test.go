@@ -41,7 +41,7 @@ func delaySpec(uid string) chaos.Spec {
 	return chaos.Spec{UID: uid, Kind: "net-delay", Instance: "orders", Duration: 5 * time.Minute, Params: map[string]string{"delay": "10ms"}}
 }
 
-func delay(t *testing.T, a *Agent, uid string, o FaultOptions) {
+func delay(t *testing.T, a *Agent, uid string, o fault.Options) {
 	t.Helper()
 	_, _, err := a.StartFault(t.Context(), delaySpec(uid), o)
 	require.NoError(t, err)
@@ -53,8 +53,8 @@ func TestEvidenceOfANetworkFaultsEnd(t *testing.T) {
 		a := wired(t)
 		before := tool(t, podQdiscs)
 		// The lease is shortened only after tc has shown the delay, which can take seconds.
-		delay(t, a, "f1", FaultOptions{Lease: time.Minute})
-		_, _, err := a.StartFault(t.Context(), delaySpec("f1"), FaultOptions{Lease: 3 * time.Second})
+		delay(t, a, "f1", fault.Options{Lease: time.Minute})
+		_, _, err := a.StartFault(t.Context(), delaySpec("f1"), fault.Options{Lease: 3 * time.Second})
 		require.NoError(t, err)
 		require.Eventually(t, func() bool { return a.faultNamed(t, "f1").Phase == state.FaultEnded }, time.Minute, 10*time.Millisecond)
 		f := a.faultNamed(t, "f1")
@@ -66,7 +66,7 @@ func TestEvidenceOfANetworkFaultsEnd(t *testing.T) {
 	})
 	t.Run("what is there afterwards and was not before is shown", func(t *testing.T) {
 		a := wired(t)
-		delay(t, a, "f1", FaultOptions{})
+		delay(t, a, "f1", fault.Options{})
 		tool(t, "tc -n testpod qdisc add dev lo clsact")
 		f, err := a.StopFault("f1")
 		require.NoError(t, err)
@@ -77,7 +77,7 @@ func TestEvidenceOfANetworkFaultsEnd(t *testing.T) {
 	t.Run("a namespace that went away took everything with it", func(t *testing.T) {
 		sandbox := startSandbox(t)
 		a := wiredTo(t, sandbox.Process.Pid)
-		delay(t, a, "f1", FaultOptions{})
+		delay(t, a, "f1", fault.Options{})
 		deletePodNetwork(t)
 		stopSandbox(sandbox)
 		f, err := a.StopFault("f1")
@@ -89,7 +89,7 @@ func TestEvidenceOfANetworkFaultsEnd(t *testing.T) {
 	t.Run("a tree that no journal knows is not taken for how it was", func(t *testing.T) {
 		a := wired(t)
 		before := tool(t, podQdiscs)
-		delay(t, a, "f1", FaultOptions{})
+		delay(t, a, "f1", fault.Options{})
 		// As after a crash that took the journal too: the descriptors are
 		// closed and the tree stays.
 		require.NoError(t, a.handlers.Close())
@@ -102,7 +102,7 @@ func TestEvidenceOfANetworkFaultsEnd(t *testing.T) {
 		in.HostNetwork, in.NetNS, in.MainPID, in.MainStarted = false, first.NetNS, first.MainPID, first.MainStarted
 		fx.showProcess(t, in.MainPID)
 		b := fx.agent(t)
-		delay(t, b, "f2", FaultOptions{})
+		delay(t, b, "f2", fault.Options{})
 		f, err := b.StopFault("f2")
 		require.NoError(t, err)
 		require.True(t, f.Verified)

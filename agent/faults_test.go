@@ -13,7 +13,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
 	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
 )
@@ -50,7 +53,7 @@ func throttled(t *testing.T, f *fixture) (a *Agent, cpu string) {
 	}
 	a = f.agent(t)
 	cpu = filepath.Join(f.Root, "cgroup/db/orders/cpu.max")
-	got, lines, err := a.StartFault(t.Context(), throttle("f1"), FaultOptions{})
+	got, lines, err := a.StartFault(t.Context(), throttle("f1"), fault.Options{})
 	require.NoError(t, err)
 	require.Equal(t, state.FaultActive, got.Phase)
 	require.Equal(t, []string{`write ` + cpu + `: "50000 100000" -> "25000 100000"`}, lines)
@@ -67,11 +70,11 @@ func TestFaultOwnsItsLimitUntilItEnds(t *testing.T) {
 	a, cpu := throttled(t, f)
 	size := cgroup.Size{CPUMillicores: new(int64(700))}
 	for _, dry := range []bool{true, false} {
-		_, err := a.Resize(t.Context(), "orders", size, ResizeOptions{DryRun: dry})
-		require.ErrorIs(t, err, ErrRefused)
+		_, err := a.Resize(t.Context(), "orders", size, resize.Options{DryRun: dry})
+		require.ErrorIs(t, err, reject.ErrRefused)
 		require.EqualError(t, err, `resize "/db/orders": cpu.max of "/db/orders" is controlled by fault "f1" (cpu-throttle), which will restore the previous value: wait for it to end, or stop it with `+"`mooringctl fault stop f1`")
 	}
-	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, ResizeOptions{})
+	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{})
 	require.NoError(t, err, "memory is another file")
 	got, err := a.StopFault("f1")
 	require.NoError(t, err)
@@ -79,7 +82,7 @@ func TestFaultOwnsItsLimitUntilItEnds(t *testing.T) {
 	require.Empty(t, got.Residue)
 	require.Empty(t, got.Err)
 	require.Equal(t, "50000 100000", nodetest.Read(t, cpu))
-	_, err = a.Resize(t.Context(), "orders", size, ResizeOptions{})
+	_, err = a.Resize(t.Context(), "orders", size, resize.Options{})
 	require.NoError(t, err)
 	require.Equal(t, "70000 100000", nodetest.Read(t, cpu))
 	entries, err := os.ReadDir(filepath.Join(a.cfg.StateDir, "keepers"))
@@ -106,9 +109,9 @@ func TestPipeInTheDataDirectoryDoesNotBlock(t *testing.T) {
 	go func() {
 		_, _, err := a.StartFault(t.Context(), chaos.Spec{
 			UID: "1", Kind: "disk-corruption", Instance: "orders", Duration: time.Minute, Params: map[string]string{"accept": "damage"},
-		}, FaultOptions{DryRun: true})
+		}, fault.Options{DryRun: true})
 		answered <- err
-		answered <- shrunk(t, a, 512, ResizeOptions{DryRun: true})
+		answered <- shrunk(t, a, 512, resize.Options{DryRun: true})
 	}()
 	for _, says := range []string{`read pg_control: "/data/global/pg_control" in the instance is not a regular file`, ""} {
 		select {
@@ -138,9 +141,9 @@ func TestACPUBurstPreventsAThrottleBelowIt(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	nodetest.Write(t, f.Root+"/cgroup/db/orders/cpu.max.burst", "0\n")
 	a := f.agent(t)
-	_, err := a.Burst(t.Context(), "orders", 80, ResizeOptions{})
+	_, err := a.Burst(t.Context(), "orders", 80, resize.Options{})
 	require.NoError(t, err)
 	a.tick(t.Context())
-	_, _, err = a.StartFault(t.Context(), throttle("f1"), FaultOptions{DryRun: true})
+	_, _, err = a.StartFault(t.Context(), throttle("f1"), fault.Options{DryRun: true})
 	require.ErrorContains(t, err, "--cpu-burst 0")
 }

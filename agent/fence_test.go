@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 )
 
 func TestTheHighestEpochWinsAndSurvivesARestart(t *testing.T) {
@@ -17,7 +19,7 @@ func TestTheHighestEpochWinsAndSurvivesARestart(t *testing.T) {
 	require.Zero(t, f.Highest())
 	require.Empty(t, f.Damage())
 	_, err := f.enter(t.Context(), 0, true)
-	require.ErrorIs(t, err, ErrInvalid)
+	require.ErrorIs(t, err, reject.ErrInvalid)
 	enter := func(epoch uint64, safe bool) error {
 		leave, err := f.enter(t.Context(), epoch, safe)
 		if err == nil {
@@ -30,8 +32,8 @@ func TestTheHighestEpochWinsAndSurvivesARestart(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join(dir, "epoch"))
 	require.NoError(t, err)
 	require.Equal(t, "5\n", string(b))
-	require.ErrorIs(t, enter(4, false), ErrRefused)
-	require.ErrorIs(t, enter(4, true), ErrRefused)
+	require.ErrorIs(t, enter(4, false), reject.ErrRefused)
+	require.ErrorIs(t, enter(4, true), reject.ErrRefused)
 	require.NoError(t, enter(9, true), "ending a fault is noted as well")
 
 	f = openFence(dir, still)
@@ -43,7 +45,7 @@ func TestTheHighestEpochWinsAndSurvivesARestart(t *testing.T) {
 func TestAnEpochThatCannotBeNotedIsRefusedUnlessItEndsSomething(t *testing.T) {
 	f := openFence(filepath.Join(t.TempDir(), "absent"), func() time.Duration { return 1 })
 	_, err := f.enter(t.Context(), 3, false)
-	require.ErrorIs(t, err, ErrRefused)
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "save epoch 3 (nothing was changed)")
 	_, err = f.enter(t.Context(), 3, true)
 	require.NoError(t, err)

@@ -13,9 +13,12 @@ func TestEveryFieldOfAPolicyIsReceived(t *testing.T) {
 	p := compat.Filled[agentpb.Policy]()
 	p.Instances[0].Statements.Audit = []string{"ddl"}
 	p.Instances[0].Statements.AuditRules[0].Access = []string{"ddl"}
+	p.Conflicts[0].Statements[0].Audit = []string{"ddl"}
+	p.Conflicts[0].Statements[0].AuditRules[0].Access = []string{"ddl"}
 	compat.UsesEveryField(t, p, func(p *agentpb.Policy) any {
 		d, _ := declarationOf(p.Instances[0], "") // a field that is only validated must not count as used
-		return []any{p.Digest, d, thresholdsOf(p.Lines), isolationRulesOf(p.Isolation), gatewayTextsOf(p)}
+		conflict, _ := podPoliciesOf(p.Conflicts[0])
+		return []any{p.Digest, d, thresholdsOf(p.Lines), isolationRulesOf(p.Isolation), gatewayTextsOf(p), conflict, p.UnmatchedPods}
 	}, nil)
 }
 
@@ -35,8 +38,9 @@ func TestEveryFieldChangesTheOutline(t *testing.T) {
 			"Deferred DiskNodes RuntimeSpec WeeklyMillicores ErrorLog",
 		"Instances.Active": "Up Role ReadOnly Lag LagBytes Replicating MultiPrimary Replication HeartbeatAge HeartbeatPeriod Probes " +
 			"Digests AwaitedStandby Stopped Note Counters Errors Cache Supplies Holders Tasks Synchronous Commits",
-		"Instances.Isolation":        "Causes",
-		"Instances.Isolation.Limits": "AtLimit",
+		"Instances.Active.Durability": "Position",
+		"Instances.Isolation":         "Causes",
+		"Instances.Isolation.Limits":  "AtLimit",
 		"Instances.Instance": "Name Namespace Pod Container Source MainPID MainStarted PIDs Ports DataDir DataDevice NetNS " +
 			"HostNetwork HostLink ClientPort GatewayTexts",
 		"Instances.Instance.Cgroup": "Version Path Paths",

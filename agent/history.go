@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/explain"
 	"github.com/mooring-dev/mooring/agent/internal/history"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/serverconfig"
 	"github.com/mooring-dev/mooring/agent/internal/stores"
 	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -34,8 +35,14 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 			if r.GetStores() {
 				return &agentpb.HistoryReply{Stores: stores.Read(ctx, s.agent.dialer(), &in.Instance)}, nil
 			}
+			if r.GetPersistence() {
+				return &agentpb.HistoryReply{Persistence: s.agent.persistence(&in.Instance)}, nil
+			}
 			id, probe = in.ID, in.Active
 		}
+	}
+	if r.GetBaseline() {
+		return s.agent.bequest(id, until)
 	}
 	if d := r.GetWatchPromotion(); d != nil {
 		s.agent.probes.Prober().WatchPromotion(id, d.AsDuration())
@@ -52,11 +59,8 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 		return nil, statusOf(err)
 	}
 	// Only a comparison reads the disk, because guards must not wait for it.
-	if r.GetWorkload() && since.Before(h.Points[0].Start) {
-		x := trend.Identity{Key: h.Key, ID: id, Engine: h.Engine, Owner: h.Owner, Rules: h.Rules}
-		if p, _ := s.agent.archive.Read(ctx, history.Query{Identity: x, From: since, To: until}); len(p.Points) > 0 {
-			h = p.History
-		}
+	if r.GetWorkload() {
+		h, since, until = s.agent.comparedPeriod(ctx, h, since, until)
 	}
 	reply := historyToPB(h, since, until, usesKubectl(ctx))
 	s.agent.removeOwnRequests(id, reply.Steps)
@@ -65,6 +69,22 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 	}
 	reply.Probe = activeToPB(probe)
 	return reply, nil
+}
+
+// comparedPeriod returns the steps that a diagnosis of the same period has, and their edges.
+func (a *Agent) comparedPeriod(ctx context.Context, h trend.History, since, until time.Time) (_ trend.History, from, to time.Time) {
+	q := history.Query{From: since, To: until, Past: until.Before(h.Points[len(h.Points)-1].Start)}
+	q.Identity = trend.Identity{Key: h.Key, ID: h.ID, Engine: h.Engine, Owner: h.Owner, Rules: h.Rules}
+	isFine := func(s trend.Summary) bool { return s.Length <= trend.MaxGap && !s.Start.After(since) }
+	if !q.Past && slices.ContainsFunc(h.Points, isFine) {
+		return h, since, until
+	}
+
+	p, _ := a.archive.Read(ctx, q) // missing steps show as a gap
+	if len(p.Points) == 0 {
+		return h, since, until
+	}
+	return p.History, p.From, p.To
 }
 
 // historyToPB converts the part of a history between since and until.
@@ -106,7 +126,7 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 	}
 	s.PeerTraffic, s.OldestRunning = peerTrafficToPB(p.PeerTraffic), durationpb.New(p.OldestAtWork)
 	if p.Statements {
-		// Send an empty split if no statement finished. A missing split indicates an older agent.
+		// Send an empty split if no statement finished. A missing split means that it is unknown.
 		s.TimeSplit, s.Abandoned = cmp.Or(timeSplitToPB(p.Total.Time), &agentpb.TimeSplit{}), p.Total.Abandoned
 	}
 	if p.Statements && p.OldestAtWork >= time.Second {
@@ -199,4 +219,13 @@ func (a *Agent) removeOwnRequests(id string, steps []*agentpb.HistoryStep) {
 		s.Calls -= min(s.Calls, a.resizes.OwnRequests(id, start, start.Add(s.GetLength().AsDuration())))
 		s.Errors = min(s.Errors, s.Calls)
 	}
+}
+
+// persistence reports whether a server would load its data again after a restart.
+func (a *Agent) persistence(in *state.Instance) *agentpb.Persistence {
+	settings := serverconfig.Reader{Host: a.host, Pods: a.sources.running}
+	if err := settings.CheckPersistence(in); err != nil {
+		return &agentpb.Persistence{Doubt: sanitizeUTF8(err.Error())}
+	}
+	return &agentpb.Persistence{}
 }

@@ -13,6 +13,7 @@ import (
 func (a *Agent) newInspections() *inspection.Tracker {
 	t := inspection.New(inspection.Config{
 		StateDir: a.cfg.StateDir, Dial: a.dialer().Dial, Plan: a.plans.Current, Log: a.log,
+		Budgets: a.dialer().Budgets,
 	})
 	a.records.OnLogin = t.Login
 	return t

@@ -17,7 +17,7 @@ func (a *Agent) newIsolation(volumes isolation.Volumes) *isolation.Manager {
 	return isolation.New(isolation.Config{
 		Host: a.host, Log: a.log, Journal: a.journal, Executor: a.writer.Executor(), Policy: a.policy, Faults: a.faults,
 		Volumes: volumes, Systemd: service.NewUnits(filepath.Join(a.cfg.ProcRoot, "1/root")), Pods: a.sources.running,
-		Resizing: func(id string) bool { return a.resizes.Resizing(id) }, StaleUnit: a.writer.Units().Stale,
+		Resizing: func(id string) bool { return a.resizes.Resizing(id) }, StaleUnit: a.writer.Units().Stale, Kubelet: a.kubelet,
 	})
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -55,19 +57,19 @@ func TestPinIsRejectedIfTheKubeletOverwritesIt(t *testing.T) {
 	f, a, cpus := besideKubelet(t)
 	cpus(`{"policyName":"static","defaultCpuSet":"0-3"}`)
 	a.kubelet.Refresh()
-	pin := func(name string, o PlaceOptions) error {
+	pin := func(name string, o placement.Options) error {
 		o.DryRun = true
 		_, err := a.Place(t.Context(), name, "", new(1), o)
 		return err
 	}
 	*f.API = nodetest.APIServer{Kubelet: "v1.21.14"}
-	err := pin("orders", PlaceOptions{})
-	require.ErrorIs(t, err, ErrRefused)
+	err := pin("orders", placement.Options{})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "reverts pins within 10s: set the CPU manager policy to none")
-	require.NoError(t, pin("orders", PlaceOptions{Everywhere: true}), "what an older agent did can be taken back")
-	require.NoError(t, pin("ledger", PlaceOptions{}), "it is no pod")
+	require.NoError(t, pin("orders", placement.Options{Everywhere: true}), "what an older agent did can be taken back")
+	require.NoError(t, pin("ledger", placement.Options{}), "it is no pod")
 	for _, version := range []string{"v1.22.0", ""} {
 		*f.API = nodetest.APIServer{Kubelet: version}
-		require.NoError(t, pin("orders", PlaceOptions{}))
+		require.NoError(t, pin("orders", placement.Options{}))
 	}
 }

@@ -91,7 +91,8 @@ func (s *Server) serveTLS(ctx context.Context, l net.Listener, certs *certificat
 	creds := &handshakeLogger{TransportCredentials: credentials.NewTLS(config), log: s.log}
 	g := grpc.NewServer(
 		grpc.Creds(creds),
-		grpc.ChainUnaryInterceptor(s.recoverUnary, admit), grpc.ChainStreamInterceptor(s.recoverStream, admitStream), grpc.WaitForHandlers(true),
+		grpc.ChainUnaryInterceptor(s.recoverUnary, admit, s.slots.await), grpc.ChainStreamInterceptor(s.recoverStream, admitStream),
+		grpc.WaitForHandlers(true),
 		grpc.ConnectionTimeout(10*time.Second),
 		grpc.MaxConcurrentStreams(maxStreams), grpc.MaxRecvMsgSize(maxMessage), grpc.MaxHeaderListSize(16<<10),
 		// Disable the HPACK dynamic table. Each request has a different grpc-timeout header, and the

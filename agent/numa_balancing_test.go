@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
 )
 
 func TestPinWarnsOfNUMABalancing(t *testing.T) {
@@ -20,7 +21,7 @@ func TestPinWarnsOfNUMABalancing(t *testing.T) {
 		a.tick(t.Context())
 		doctor := a.Snapshot().Capability("numa-balancing")
 		require.Equal(t, ok, doctor.OK, doctor.Detail)
-		out, err := a.Place(t.Context(), "orders", "", new(1), PlaceOptions{DryRun: true})
+		out, err := a.Place(t.Context(), "orders", "", new(1), placement.Options{DryRun: true})
 		require.NoError(t, err)
 		if ok {
 			require.NotContains(t, out.Reasons, doctor.Detail)

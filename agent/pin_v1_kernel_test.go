@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -83,14 +84,14 @@ func TestV1PinDoesNotStallAndIsReverted(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(root1, "cpuset/large", "cpuset.memory_migrate"), []byte("1"), 0))
 	var err error
 	halfway := func() bool { on := anonymous1(t, "large"); return min(on[0], on[1]) > 16<<20 }
-	changes := cgroupChangesDuring(t, root1+"/cpuset", halfway, func() { _, err = a.Place(t.Context(), "large", "", new(1), PlaceOptions{}) })
+	changes := cgroupChangesDuring(t, root1+"/cpuset", halfway, func() { _, err = a.Place(t.Context(), "large", "", new(1), placement.Options{}) })
 	require.NoError(t, err)
 	require.Equal(t, []string{"1", "1", "0"}, []string{cpuset("cpuset.cpus"), cpuset("cpuset.mems"), cpuset("cpuset.memory_migrate")})
 	lies := anonymous1(t, "large")
 	require.Greater(t, float64(lies[1]), 0.99*float64(lies[0]+lies[1]))
 	require.Positive(t, changes, "the migration blocks other cgroups")
 
-	_, err = a.Place(t.Context(), "large", "", nil, PlaceOptions{Everywhere: true})
+	_, err = a.Place(t.Context(), "large", "", nil, placement.Options{Everywhere: true})
 	require.NoError(t, err)
 	require.Equal(t, []string{"0-1", "0-1", "1"}, []string{cpuset("cpuset.cpus"), cpuset("cpuset.mems"), cpuset("cpuset.memory_migrate")})
 }

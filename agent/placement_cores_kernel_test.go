@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/numa"
 )
@@ -32,12 +33,12 @@ func TestExclusiveCores(t *testing.T) {
 	node := cpus(&alone).Len() / 2
 	require.Equal(t, 2, node)
 	for _, in := range []string{"alone", "other"} {
-		_, err := a.Place(t.Context(), in, "", new(0), PlaceOptions{})
+		_, err := a.Place(t.Context(), in, "", new(0), placement.Options{})
 		require.NoError(t, err)
 	}
 	require.Equal(t, cpus(&alone), cpus(&other))
 
-	_, err := a.Place(t.Context(), "alone", "", new(0), PlaceOptions{Cores: "own"})
+	_, err := a.Place(t.Context(), "alone", "", new(0), placement.Options{Cores: "own"})
 	require.NoError(t, err)
 	require.Eventually(t, func() bool {
 		return cpus(&alone).Len() == 1 && cpus(&other).Len() == 1 && cpus(&alone).Minus(cpus(&other)).Len() == 1
@@ -51,7 +52,7 @@ func TestExclusiveCores(t *testing.T) {
 		return err == nil && in.CoresErr != ""
 	}, time.Minute, 50*time.Millisecond)
 
-	_, err = a.Place(t.Context(), "other", "", nil, PlaceOptions{Everywhere: true})
+	_, err = a.Place(t.Context(), "other", "", nil, placement.Options{Everywhere: true})
 	require.NoError(t, err)
 	require.Eventually(t, func() bool { return cpus(&alone).Len() == 1 }, time.Minute, 50*time.Millisecond)
 }
@@ -72,12 +73,12 @@ func TestExclusiveCoresOnOneNode(t *testing.T) {
 			return nodetest.Read(t, filepath.Join(alone.ID, "cpuset.cpus.effective")) == first && nodetest.Read(t, filepath.Join(other.ID, "cpuset.cpus.effective")) == second
 		}, time.Minute, 50*time.Millisecond)
 	}
-	_, err := a.Place(t.Context(), "alone", "", nil, PlaceOptions{Cores: "own"})
+	_, err := a.Place(t.Context(), "alone", "", nil, placement.Options{Cores: "own"})
 	require.NoError(t, err)
 	runOn("0", "1")
 	require.NoError(t, os.WriteFile(filepath.Join(other.ID, "cpuset.cpus"), []byte("0-1"), 0))
 	runOn("0", "1")
-	_, err = a.Place(t.Context(), "alone", "", nil, PlaceOptions{Everywhere: true})
+	_, err = a.Place(t.Context(), "alone", "", nil, placement.Options{Everywhere: true})
 	require.NoError(t, err)
 	runOn("0-1", "0-1")
 }

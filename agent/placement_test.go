@@ -16,6 +16,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/policy"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -68,7 +70,7 @@ func crowded(t *testing.T) (*fixture, *Agent) {
 		f.Confine(t, name, 0)
 	}
 	a := f.agent(t)
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Lines: &pool.Rules{
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Lines: &pool.Rules{
 		Class: "standard", CPU: pool.Default().CPU, Memory: pool.Default().Memory, From: "core", Rebalance: true,
 	}}, false))
 	a.tick(t.Context())
@@ -110,8 +112,8 @@ func TestAMoveForANodePoolWaitsForAQuietHour(t *testing.T) {
 			return a.Snapshot().Pool.Moves[0]
 		}
 		require.Contains(t, move().NotNow, "until a week of data is collected (0 of 168")
-		_, err := a.Rebalance(t.Context(), "orders", 1, PlaceOptions{})
-		require.ErrorIs(t, err, ErrRefused)
+		_, err := a.Rebalance(t.Context(), "orders", 1, placement.Options{})
+		require.ErrorIs(t, err, reject.ErrRefused)
 		require.Nil(t, a.Snapshot().Pool.Last)
 
 		week(a, 2, 4)
@@ -124,10 +126,10 @@ func TestAMoveForANodePoolWaitsForAQuietHour(t *testing.T) {
 		require.True(t, pb.GetRebalance())
 		require.True(t, pb.GetMoves()[0].GetNow())
 
-		_, err = a.Rebalance(t.Context(), "ledger", 1, PlaceOptions{})
+		_, err = a.Rebalance(t.Context(), "ledger", 1, placement.Options{})
 		require.ErrorContains(t, err, "would no longer improve the balance", "the other one was proposed")
 		before := f.Content(t)
-		out, err := a.Rebalance(t.Context(), "orders", 1, PlaceOptions{DryRun: true})
+		out, err := a.Rebalance(t.Context(), "orders", 1, placement.Options{DryRun: true})
 		require.NoError(t, err)
 		require.NotEmpty(t, out.Changes)
 		require.Equal(t, before, f.Content(t))
@@ -153,8 +155,8 @@ func TestAMoveForANodePoolWaitsForAQuietHour(t *testing.T) {
 		a.Close()
 		a = f.agent(t)
 		require.Contains(t, move().NotNow, "the last move on this node started at 03:00 UTC")
-		_, err = a.Rebalance(t.Context(), "orders", 1, PlaceOptions{})
-		require.ErrorIs(t, err, ErrRefused)
+		_, err = a.Rebalance(t.Context(), "orders", 1, placement.Options{})
+		require.ErrorIs(t, err, reject.ErrRefused)
 		pass(t, a, time.Hour)
 		require.Empty(t, move().NotNow)
 		a.Close()
@@ -168,12 +170,12 @@ func TestAnInstanceLargerThanANodeIsConfinedToSeveral(t *testing.T) {
 	require.Nil(t, a.Snapshot().Instances[0].Placement, "it may be anywhere")
 	before := f.Content(t)
 	for _, policy := range []string{"", "pack", "spread"} {
-		_, err := a.Place(t.Context(), "orders", policy, nil, PlaceOptions{})
+		_, err := a.Place(t.Context(), "orders", policy, nil, placement.Options{})
 		require.ErrorContains(t, err, "no NUMA node fits")
 	}
 	require.Equal(t, before, f.Content(t))
 
-	out, err := a.Place(t.Context(), "orders", state.NUMAMinimalNodes, nil, PlaceOptions{})
+	out, err := a.Place(t.Context(), "orders", state.NUMAMinimalNodes, nil, placement.Options{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"0-3", "0-1"}, []string{out.Resources.CPUs, out.Resources.MemoryNodes})
 	a.tick(t.Context())

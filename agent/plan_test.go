@@ -12,6 +12,9 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/policy"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/pool"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -47,8 +50,8 @@ func TestPlannedNodeThatDisappearsIsRejected(t *testing.T) {
 	require.NoError(t, os.RemoveAll(filepath.Join(f.Root, "sys/devices/system/node/node1")))
 	nodetest.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node0/distance"), "10\n")
 	before := f.Content(t)
-	_, err := a.Place(t.Context(), m.GetInstance(), "", new(1), PlaceOptions{})
-	require.ErrorIs(t, err, ErrRefused)
+	_, err := a.Place(t.Context(), m.GetInstance(), "", new(1), placement.Options{})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "NUMA node 1 does not exist: this machine has only node 0")
 	require.Equal(t, before, f.Content(t))
 	require.Empty(t, planOf(t, a))
@@ -96,7 +99,7 @@ func TestAPlanBringsNoNodeAboveItsBlueLine(t *testing.T) {
 	a := f.agent(t)
 	require.Len(t, planOf(t, a), 1, "a node without lines")
 	lines := func(digest string, blue float64) []*agentpb.PlannedMove {
-		require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: digest, Lines: &pool.Rules{
+		require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: digest, Lines: &pool.Rules{
 			Class: "dense", CPU: pool.Default().CPU, Memory: []float64{blue, 0.8, 0.9}, From: "core",
 		}}, false))
 		return planOf(t, a)
@@ -121,7 +124,7 @@ func TestAPlanGivesRoomBelowABlueLineOnce(t *testing.T) {
 		f.Confine(t, name, node)
 	}
 	a := f.agent(t)
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Lines: &pool.Rules{
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Lines: &pool.Rules{
 		Class: "standard", CPU: pool.Default().CPU, Memory: pool.Default().Memory, From: "core",
 	}}, false))
 	moves := planOf(t, a)
@@ -154,7 +157,7 @@ func TestAnInstanceIsPlacedNearItsDisk(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
 	chosen := func() string {
-		out, err := a.Place(t.Context(), "orders", "", nil, PlaceOptions{DryRun: true})
+		out, err := a.Place(t.Context(), "orders", "", nil, placement.Options{DryRun: true})
 		require.NoError(t, err)
 		return out.Changes[0]
 	}

@@ -13,7 +13,12 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/policy"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
@@ -62,11 +67,11 @@ func TestAPolicyIsKeptAndFollowed(t *testing.T) {
 	a := f.agent(t)
 	declared := []state.Declared{nodetest.Ledger(func(d *state.Declared) { d.Pod, d.PodUID = "ledger-1", "u2" }), nodetest.Ledger()}
 
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Pods: declared}, true))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: declared}, true))
 	require.Empty(t, pod.Declared, "a dry run changes nothing")
 	require.NoFileExists(t, a.policyPath())
 
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Pods: declared}, false))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: declared}, false))
 	require.ElementsMatch(t, declared, pod.Declared)
 	require.Equal(t, "ledger-1", declared[0].Pod, "the caller's slice is its own")
 	a.tick(t.Context())
@@ -75,13 +80,13 @@ func TestAPolicyIsKeptAndFollowed(t *testing.T) {
 	before, err := os.Stat(a.policyPath())
 	require.NoError(t, err)
 	pod.Declared = nil
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Pods: []state.Declared{declared[1], declared[0]}}, false))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: []state.Declared{declared[1], declared[0]}}, false))
 	after, err := os.Stat(a.policyPath())
 	require.NoError(t, err)
 	require.True(t, os.SameFile(before, after), "the same again is not written")
 	require.Nil(t, pod.Declared)
 
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d2"}, false))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d2"}, false))
 	require.Empty(t, pod.Declared)
 }
 
@@ -89,7 +94,7 @@ func TestADamagedPolicyIsSetAsideAndNothingIsFollowed(t *testing.T) {
 	whole := func(t *testing.T) []byte {
 		f := newFixture(t)
 		a := f.agent(t)
-		require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
+		require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
 		data, err := os.ReadFile(a.policyPath())
 		require.NoError(t, err)
 		return data
@@ -115,7 +120,7 @@ func TestADamagedPolicyIsSetAsideAndNothingIsFollowed(t *testing.T) {
 			require.Len(t, kept, 1)
 			require.NoFileExists(t, a.policyPath())
 
-			require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d2", Pods: []state.Declared{nodetest.Ledger()}}, false))
+			require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d2", Pods: []state.Declared{nodetest.Ledger()}}, false))
 			a.tick(t.Context())
 			require.Empty(t, a.Snapshot().Unresolved)
 		})
@@ -125,7 +130,7 @@ func TestADamagedPolicyIsSetAsideAndNothingIsFollowed(t *testing.T) {
 func TestAnAgentThatLooksAtNoPodsSaysSo(t *testing.T) {
 	f := newFixture(t)
 	a := f.agent(t)
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
 	a.tick(t.Context())
 	require.Equal(t, []string{"1 pods are declared, but Kubernetes discovery is disabled: start the agent with --kubernetes"}, a.Snapshot().Unresolved)
 }
@@ -166,15 +171,15 @@ func TestKubeletOwnsPodLimits(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		serves *bool
-		o      ResizeOptions
+		o      resize.Options
 		says   string
 	}{
-		{"kubelet writes", new(true), ResizeOptions{DryRun: true}, `the kubelet manages the limits of pod "bank/orders-0": use ` + "`kubectl mooring resize`, or --raw"},
-		{"kubelet writes, forced", new(true), ResizeOptions{DryRun: true, Force: true}, "the kubelet manages the limits"},
-		{"kubelet writes, raw", new(true), ResizeOptions{DryRun: true, Raw: true}, ""},
-		{"not known who", nil, ResizeOptions{DryRun: true}, "the API server has not responded yet"},
-		{"not known who, raw", nil, ResizeOptions{DryRun: true, Raw: true}, ""},
-		{"the agent writes", new(false), ResizeOptions{DryRun: true}, ""},
+		{"kubelet writes", new(true), resize.Options{DryRun: true}, `the kubelet manages the limits of pod "bank/orders-0": use ` + "`kubectl mooring resize`, or --raw"},
+		{"kubelet writes, forced", new(true), resize.Options{DryRun: true, Force: true}, "the kubelet manages the limits"},
+		{"kubelet writes, raw", new(true), resize.Options{DryRun: true, Raw: true}, ""},
+		{"not known who", nil, resize.Options{DryRun: true}, "the API server has not responded yet"},
+		{"not known who, raw", nil, resize.Options{DryRun: true, Raw: true}, ""},
+		{"the agent writes", new(false), resize.Options{DryRun: true}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			*f.API = nodetest.APIServer{ServesResize: c.serves}
@@ -182,7 +187,7 @@ func TestKubeletOwnsPodLimits(t *testing.T) {
 			if c.says == "" {
 				require.NoError(t, err)
 			} else {
-				require.ErrorIs(t, err, ErrRefused)
+				require.ErrorIs(t, err, reject.ErrRefused)
 				require.ErrorContains(t, err, c.says)
 			}
 			_, err = a.Resize(t.Context(), "unknown", want, c.o)
@@ -198,14 +203,14 @@ func TestRecreatedPodIsNotTheTarget(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders").PodUID = "u1"
 	a := f.agent(t)
 	want := cgroup.Size{CPUMillicores: new(int64(1000))}
-	_, err := a.Resize(t.Context(), "orders", want, ResizeOptions{DryRun: true, PodUID: "u1"})
+	_, err := a.Resize(t.Context(), "orders", want, resize.Options{DryRun: true, PodUID: "u1"})
 	require.NoError(t, err)
-	_, err = a.Resize(t.Context(), "orders", want, ResizeOptions{PodUID: "u2"})
-	require.ErrorIs(t, err, ErrRefused)
+	_, err = a.Resize(t.Context(), "orders", want, resize.Options{PodUID: "u2"})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "the pod was recreated")
-	_, err = a.Place(t.Context(), "orders", "", nil, PlaceOptions{PodUID: "u2"})
+	_, err = a.Place(t.Context(), "orders", "", nil, placement.Options{PodUID: "u2"})
 	require.ErrorContains(t, err, "the pod was recreated")
-	_, _, err = a.StartFault(t.Context(), chaos.Spec{UID: "f", Kind: "freeze", Instance: "orders", Duration: time.Second}, FaultOptions{PodUID: "u2"})
+	_, _, err = a.StartFault(t.Context(), chaos.Spec{UID: "f", Kind: "freeze", Instance: "orders", Duration: time.Second}, fault.Options{PodUID: "u2"})
 	require.ErrorContains(t, err, "the pod was recreated")
 }
 
@@ -215,17 +220,17 @@ func TestARequestThatIsGivenUpBeforeItsTurnChangesNothing(t *testing.T) {
 	a := f.agent(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := a.Resize(ctx, "orders", cgroup.Size{CPUMillicores: new(int64(1000))}, ResizeOptions{})
+	_, err := a.Resize(ctx, "orders", cgroup.Size{CPUMillicores: new(int64(1000))}, resize.Options{})
 	require.ErrorIs(t, err, context.Canceled)
-	_, err = a.Place(ctx, "orders", "", nil, PlaceOptions{})
+	_, err = a.Place(ctx, "orders", "", nil, placement.Options{})
 	require.ErrorIs(t, err, context.Canceled)
 	spec := chaos.Spec{UID: "late", Kind: "freeze", Instance: "orders", Duration: time.Second}
-	_, _, err = a.StartFault(ctx, spec, FaultOptions{})
+	_, _, err = a.StartFault(ctx, spec, fault.Options{})
 	require.ErrorIs(t, err, context.Canceled)
 	// Withdrawn while its request was on its way.
 	_, err = a.StopFault("late")
-	require.ErrorIs(t, err, ErrInvalid)
-	_, _, err = a.StartFault(t.Context(), spec, FaultOptions{})
-	require.ErrorIs(t, err, ErrRefused)
+	require.ErrorIs(t, err, reject.ErrInvalid)
+	_, _, err = a.StartFault(t.Context(), spec, fault.Options{})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "canceled before it started")
 }

@@ -18,16 +18,18 @@ import (
 
 // dialer logs in to servers with the accounts of their active probes.
 func (a *Agent) dialer() dbconn.Dialer {
-	return dbconn.Dialer{Logins: a.probes.Prober(), ProcRoot: a.host.ProcRoot()}
+	return dbconn.Dialer{Logins: a.probes.Prober(), ProcRoot: a.host.ProcRoot(), Budgets: &a.probes.Prober().Budgets}
 }
 
 // newPlans returns the tracker of execution plans. It reads a.archive only once the agent runs.
 func (a *Agent) newPlans() *plans.Tracker {
 	a.statements.Planned = a.probes.Plans
+	budgets := a.dialer().Budgets
 	return plans.New(plans.Config{
+		Budgets: budgets,
 		Samples: a.records.Samples(), Steps: a.trends, Text: a.probe.DigestText,
 		Open: func(ctx context.Context, in *state.Instance) plans.Planner {
-			return planner.New(in.Engine, func(database string) (dbconn.Conn, error) {
+			return planner.New(in.Engine, budgets.Of(in.ID), func(database string) (dbconn.Conn, error) {
 				c, _, err := a.dialer().Dial(ctx, in, database)
 				return c, err
 			})

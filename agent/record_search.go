@@ -68,19 +68,26 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 		Running: r.GetRunning(), Slowest: r.GetSlowest(), NoText: x.NoText || r.GetNoText() && in == nil,
 		Filter: r.GetFilter(), Limit: int(min(r.GetLimit(), maxFoundRecords)), GroupBy: r.GetGroupBy(),
 	}
-	result, err := a.archive.SearchRecords(ctx, q)
+	result := a.archive.SearchRecords(ctx, q)
+	result.Gaps = slices.DeleteFunc(result.Gaps, func(g recordstore.Gap) bool { return precedesInstance(g, x) })
 	reply := foundToPB(result, x, a.cfg.NodeName)
-	for _, problem := range []error{err, a.archive.Err()} {
-		if problem != nil {
-			reply.Notes = append(reply.Notes, problem.Error())
-		}
+	if err := a.archive.Err(); err != nil {
+		reply.Notes = append(reply.Notes, err.Error())
+	}
+
+	addGap := func(reason string, until time.Time) {
+		reply.Gaps = append(reply.Gaps, &agentpb.RecordGap{Reason: reason, Since: timeToPB(q.Since), Until: timeToPB(until)})
 	}
 	if x.First.After(q.Since) {
-		reply.Gaps = append(reply.Gaps, &agentpb.RecordGap{Reason: agentpb.GapUnmonitored, Since: timeToPB(q.Since), Until: timeToPB(x.First)})
+		addGap(agentpb.GapUnmonitored, x.First)
 	}
 	if q.NoText && (q.Filter.GetTable() != "" || slices.Contains(q.GroupBy, agentpb.ByTable)) {
-		reply.Notes = append(reply.Notes, "tables are hidden together with the statement texts: search by audit rule or digest")
+		addGap(agentpb.GapTextless, q.Until)
 	}
+	if in != nil && in.Statements == nil {
+		addGap(agentpb.GapOff, q.Until)
+	}
+
 	if in != nil {
 		reply.Notes = append(reply.Notes, a.statements.Unrecorded(in, q.Filter.GetTraceId() != "")...)
 		if reply.NoTraces = !a.statements.ReadsTraces(); in.Statements != nil {
@@ -88,6 +95,11 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 		}
 	}
 	return reply, nil
+}
+
+// precedesInstance reports whether a gap is an agent's downtime that ended when the instance was first seen.
+func precedesInstance(g recordstore.Gap, x trend.Identity) bool {
+	return g.Reason == record.GapStopped && g.Until.Before(x.First.Add(2*trend.Step))
 }
 
 func foundToPB(found recordstore.Result, x trend.Identity, node string) *agentpb.SearchRecordsReply {

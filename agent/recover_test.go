@@ -14,6 +14,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 )
 
 // interrupted journals a resize of orders that a killed agent left open, with
@@ -146,11 +149,11 @@ func TestANewSizeTakesThePlaceOfAnInterruptedOne(t *testing.T) {
 		f.interrupted(t, "boot-1", "50000 100000", "2147483648")
 		a := f.agent(t)
 		require.Len(t, a.Snapshot().Unresolved, 1)
-		_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(700))}, ResizeOptions{})
-		require.ErrorIs(t, err, ErrRefused, "it says nothing about the memory")
+		_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(700))}, resize.Options{})
+		require.ErrorIs(t, err, reject.ErrRefused, "it says nothing about the memory")
 
 		for _, dryRun := range []bool{true, false} { // the very size that was interrupted
-			_, err = a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, ResizeOptions{DryRun: dryRun})
+			_, err = a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{DryRun: dryRun})
 			require.NoError(t, err)
 		}
 		nodetest.Write(t, filepath.Join(dir, "memory.stat"), "anon 1000000\nshmem 0\nsock 0\n")
@@ -172,7 +175,7 @@ func TestANewSizeStaysWhereverItsAgentIsKilled(t *testing.T) {
 	nodetest.Write(t, filepath.Join(dir, "memory.stat"), "anon 1900000000\nshmem 0\nsock 0\n")
 	f.interrupted(t, "boot-1", "50000 100000", "2147483648")
 	a := f.agent(t)
-	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, ResizeOptions{})
+	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{})
 	require.NoError(t, err)
 	a.Close()
 	nodetest.Write(t, filepath.Join(dir, "memory.stat"), "anon 1000000\nshmem 0\nsock 0\n")
@@ -205,7 +208,7 @@ func TestAStoppingAgentRefusesWhatComesAfter(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
 	a.Close()
-	_, err := a.Place(t.Context(), "orders", "", nil, PlaceOptions{})
+	_, err := a.Place(t.Context(), "orders", "", nil, placement.Options{})
 	require.ErrorContains(t, err, "shutting down")
 }
 

@@ -21,7 +21,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/cri"
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
@@ -124,7 +127,7 @@ func (n *systemdNode) resize(t *testing.T, millicores, bytes int64) {
 	if n.v1 {
 		defer n.watchDevices(t)()
 	}
-	_, err := n.agent.Resize(t.Context(), podInstance, cgroup.Size{CPUMillicores: &millicores, MemoryBytes: &bytes}, ResizeOptions{Force: true})
+	_, err := n.agent.Resize(t.Context(), podInstance, cgroup.Size{CPUMillicores: &millicores, MemoryBytes: &bytes}, resize.Options{Force: true})
 	require.NoError(t, err)
 }
 
@@ -167,7 +170,7 @@ func (n *systemdNode) testGrowth(t *testing.T) {
 
 func (n *systemdNode) testPins(t *testing.T) {
 	for _, node := range n.agent.Snapshot().Nodes {
-		_, err := n.agent.Place(t.Context(), podInstance, "", &node.ID, PlaceOptions{})
+		_, err := n.agent.Place(t.Context(), podInstance, "", &node.ID, placement.Options{})
 		require.NoError(t, err)
 		reloadSystemd(t)
 		now, err := n.agent.host.Stat(&n.instance)
@@ -183,9 +186,9 @@ func (n *systemdNode) testPins(t *testing.T) {
 // testFaults checks that systemd never records a fault's limit, and that a reload does not end a fault silently.
 func (n *systemdNode) testFaults(t *testing.T) {
 	spec := chaos.Spec{UID: "throttle", Kind: "cpu-throttle", Instance: podInstance, Duration: 10 * time.Minute, Params: map[string]string{"cpu": "0.2"}}
-	_, _, err := n.agent.StartFault(t.Context(), spec, FaultOptions{})
+	_, _, err := n.agent.StartFault(t.Context(), spec, fault.Options{})
 	require.NoError(t, err)
-	_, err = n.agent.Resize(t.Context(), podInstance, cgroup.Size{MemoryBytes: new(int64(400 << 20))}, ResizeOptions{})
+	_, err = n.agent.Resize(t.Context(), podInstance, cgroup.Size{MemoryBytes: new(int64(400 << 20))}, resize.Options{})
 	require.NoError(t, err)
 	reloadSystemd(t)
 	if path := n.instance.Cgroup.Path; cgroup.ContainerPath(path) != path {

@@ -39,7 +39,7 @@ func (r *replayedAgent) restart() {
 	a.intervals.CPUCapped = func(id string) bool { return r.current.CPUCapped[id] }
 	a.findings = findings.NewMonitor(a.trends)
 	a.archive = history.New(history.Config{
-		Book: a.trends, Incidents: a.findings.Incidents, Log: slog.New(slog.DiscardHandler),
+		Book: a.trends, Incidents: a.findings.Incidents, Baselines: &a.findings.Baselines, Log: slog.New(slog.DiscardHandler),
 	})
 	root := r.t.TempDir()
 	require.NoError(r.t, os.WriteFile(filepath.Join(root, "cgroup.controllers"), nil, 0o644))

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 )
 
 // limits are those of a container and of its pod, in this order.
@@ -100,7 +101,7 @@ func TestResizeIsAtomic(t *testing.T) {
 		died, ended := true, make(chan struct{})
 		go func() {
 			defer close(ended)
-			_, err = a.Resize(t.Context(), "orders", to, ResizeOptions{Raw: true})
+			_, err = a.Resize(t.Context(), "orders", to, resize.Options{Raw: true})
 			died = false
 		}()
 		<-ended
@@ -154,7 +155,7 @@ func TestVersion1ResizeIsAtomicAcrossCrashes(t *testing.T) {
 		a := r.agent(t)
 		var run sync.WaitGroup
 		run.Go(func() {
-			_, err := a.Resize(t.Context(), "orders", to, ResizeOptions{Raw: true})
+			_, err := a.Resize(t.Context(), "orders", to, resize.Options{Raw: true})
 			assert.NoError(t, err)
 		})
 		run.Wait()

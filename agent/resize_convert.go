@@ -13,12 +13,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/internal/resize"
+	"github.com/mooring-dev/mooring/agent/internal/writer"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // applyResize starts or aborts a resize that the agent runs without a controller.
 func (s *Server) applyResize(ctx context.Context, r *agentpb.ApplyRequest, d *agentpb.Resize) (*agentpb.ApplyReply, error) {
-	var out *Outcome
+	var out *writer.Outcome
 	var z *resize.Operation
 	var err error
 	if d.GetAbort() {
@@ -28,7 +29,7 @@ func (s *Server) applyResize(ctx context.Context, r *agentpb.ApplyRequest, d *ag
 		if want, err = resizeSpecOf(d); err != nil {
 			return nil, reject.Invalid(fmt.Errorf("resize %q: %w", r.GetInstance(), err))
 		}
-		o := ResizeOptions{Force: r.GetForce(), Raw: r.GetRaw(), AboveRed: r.GetAboveRed(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid()}
+		o := resize.Options{Force: r.GetForce(), Raw: r.GetRaw(), AboveRed: r.GetAboveRed(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid()}
 		began := time.Now()
 		if out, z, err = s.agent.resizes.Start(ctx, r.GetUid(), r.GetInstance(), want, o); z == nil && !o.DryRun {
 			s.agent.resizes.CountRequest(began, err)
@@ -100,7 +101,7 @@ func (s *Server) applyStartSize(
 	want := resize.StartSize{
 		From: size(d.GetFrom()), To: size(d.GetTo()), Pod: size(d.GetPod()), PodCPURequest: d.GetPodCpuRequest(),
 	}
-	out, err := s.agent.resizes.SetStartSize(ctx, r.GetInstance(), want, ResizeOptions{
+	out, err := s.agent.resizes.SetStartSize(ctx, r.GetInstance(), want, resize.Options{
 		AboveRed: r.GetAboveRed(), GivesBack: r.GetGivesBack(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(),
 		BypassKubelet: r.GetBypassKubelet(),
 	})

@@ -18,6 +18,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 )
 
 // noLimit stands for none. CPU limits are the microseconds of a period of 100 ms.
@@ -188,9 +190,9 @@ func TestNoWriteOfAResizeBreaksARule(t *testing.T) {
 		r.writes, r.lowered, r.broken = 0, false, nil
 
 		dry, low := rapid.Bool().Draw(rt, "dry run"), ask[1] < had[1] && ask[1] < r.floor
-		_, err := r.a.Resize(t.Context(), "orders", want, ResizeOptions{Raw: true, DryRun: dry})
+		_, err := r.a.Resize(t.Context(), "orders", want, resize.Options{Raw: true, DryRun: dry})
 		if low {
-			require.ErrorIs(rt, err, ErrRefused)
+			require.ErrorIs(rt, err, reject.ErrRefused)
 			require.ErrorContains(rt, err, "is below what the database has in use")
 		} else {
 			require.NoError(rt, err)

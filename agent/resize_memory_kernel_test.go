@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/servercache"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf/kerneltest"
@@ -94,7 +95,7 @@ func fitted(t *testing.T) (*Agent, *dbserver.Server, *state.Instance) {
 func fitUntilDone(t *testing.T, a *Agent, limit, cache int64) {
 	t.Helper()
 	for steps := ""; ; {
-		f, err := a.Fit(t.Context(), "/fitted", Fit{MemoryBytes: limit, CacheBytes: cache, Sized: true}, FitOptions{})
+		f, err := a.Fit(t.Context(), "/fitted", resize.Fit{MemoryBytes: limit, CacheBytes: cache, Sized: true}, resize.FitOptions{})
 		require.NoError(t, err, steps)
 		if f.Step != "" && !strings.HasSuffix(steps, f.Step) {
 			steps += "; " + f.Step
@@ -109,7 +110,7 @@ func fitUntilDone(t *testing.T, a *Agent, limit, cache int64) {
 func resizeMemory(t *testing.T, a *Agent, limit int64) error {
 	t.Helper()
 	a.tick(t.Context())
-	_, err := a.Resize(t.Context(), "/fitted", cgroup.Size{MemoryBytes: &limit}, ResizeOptions{})
+	_, err := a.Resize(t.Context(), "/fitted", cgroup.Size{MemoryBytes: &limit}, resize.Options{})
 	return err
 }
 
@@ -153,7 +154,7 @@ func TestADatabaseWithAFullCacheShrinksAndServes(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, fmt.Sprint(smallLimit), strings.TrimSpace(string(b)))
 	})
-	_, err := a.KeepCache("/fitted", fullPool, fullPool/8, FitOptions{})
+	_, err := a.KeepCache("/fitted", fullPool, fullPool/8, resize.FitOptions{})
 	require.NoError(t, err)
 	require.NoError(t, s.Stop())
 	s = startFitted(t, s.Port, true)
@@ -226,7 +227,7 @@ func TestPageCacheIsTakenBackAheadOfALimit(t *testing.T) {
 	limit := (before.MemoryUsageBytes + cgroup.MemoryFloor(before)) / 2
 	require.Less(t, limit, before.MemoryUsageBytes-(4<<20), "there is page cache to take back: %+v", before)
 	for done := false; !done; {
-		f, err := a.Fit(t.Context(), "/fitted", Fit{MemoryBytes: limit}, FitOptions{})
+		f, err := a.Fit(t.Context(), "/fitted", resize.Fit{MemoryBytes: limit}, resize.FitOptions{})
 		require.NoError(t, err)
 		done = f.Done
 	}

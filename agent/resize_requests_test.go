@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
 	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -78,7 +79,7 @@ func TestResizesAreAskedForByTheirLimits(t *testing.T) {
 		size := &agentpb.Size{CpuMillicores: new(int64(400))}
 		for _, d := range []*agentpb.Resize{{}, {Size: size, Soak: durationpb.New(time.Minute)}, {Size: size, Limits: []*agentpb.GuardLimit{{MaxP99: "1s"}}}} {
 			_, err := ask(d)
-			require.ErrorIs(t, err, ErrInvalid)
+			require.ErrorIs(t, err, reject.ErrInvalid)
 		}
 		reply, err := ask(&agentpb.Resize{Size: &agentpb.Size{CpuMillicores: new(int64(800))}})
 		require.NoError(t, err)
@@ -152,7 +153,7 @@ func (c *carried) carry() *resize.Operation {
 
 func TestUninstallIsRejectedDuringAResize(t *testing.T) {
 	c := newCarried(t)
-	_, _, err := c.a.resizes.Start(t.Context(), "r1", "orders", resize.Spec{Size: cgroup.Size{CPUMillicores: new(int64(250))}}, ResizeOptions{})
+	_, _, err := c.a.resizes.Start(t.Context(), "r1", "orders", resize.Spec{Size: cgroup.Size{CPUMillicores: new(int64(250))}}, resize.Options{})
 	require.NoError(t, err)
 	require.ErrorContains(t, c.a.undoAll(t.Context(), io.Discard), `the resize of "/db/orders" is still in progress`)
 }

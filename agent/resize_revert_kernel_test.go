@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
+	"github.com/mooring-dev/mooring/agent/internal/writer"
 )
 
 func TestAnAdministratorMayPutBackAFormerLimit(t *testing.T) {
@@ -19,7 +21,7 @@ func TestAnAdministratorMayPutBackAFormerLimit(t *testing.T) {
 	in.Source, in.Declared = "standalone", nil
 	a := runHolder(t, in)
 	require.Eventually(t, func() bool { return a.Snapshot() != nil }, 45*time.Second, 50*time.Millisecond)
-	_, err := a.Resize(t.Context(), in.ID, cgroup.Size{CPUMillicores: new(int64(500))}, ResizeOptions{})
+	_, err := a.Resize(t.Context(), in.ID, cgroup.Size{CPUMillicores: new(int64(500))}, resize.Options{})
 	require.NoError(t, err)
 	key := "size of " + in.ID + "/-" // under which the agent watches the limits of a service
 	for end := time.Now().Add(30 * time.Second); a.watcher.Last(key) == ""; time.Sleep(100 * time.Millisecond) {
@@ -40,13 +42,13 @@ func TestRevertRestoresUnlimited(t *testing.T) {
 	require.Eventually(t, func() bool { return a.Snapshot() != nil }, 45*time.Second, 50*time.Millisecond)
 	for _, c := range []struct {
 		cpu, memory int64
-		apply       func(context.Context, string, cgroup.Size, ResizeOptions) (*Outcome, error)
+		apply       func(context.Context, string, cgroup.Size, resize.Options) (*writer.Outcome, error)
 		has         []string
 	}{
 		{500, 1 << 30, a.Resize, []string{"50000 100000\n", "1073741824\n"}},
 		{0, 0, a.resizes.Restore, []string{"max 100000\n", "max\n"}},
 	} {
-		_, err := c.apply(t.Context(), in.ID, cgroup.Size{CPUMillicores: &c.cpu, MemoryBytes: &c.memory}, ResizeOptions{})
+		_, err := c.apply(t.Context(), in.ID, cgroup.Size{CPUMillicores: &c.cpu, MemoryBytes: &c.memory}, resize.Options{})
 		require.NoError(t, err)
 		for i, file := range []string{"cpu.max", "memory.max"} {
 			b, err := os.ReadFile(filepath.Join(heldDir, file))

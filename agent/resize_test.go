@@ -13,6 +13,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -22,7 +24,7 @@ func TestCPUResizeIsRejectedOnExclusiveCPUs(t *testing.T) {
 	for _, name := range []string{"cpuset.cpus", "cpuset.cpus.effective"} {
 		nodetest.Write(t, filepath.Join(f.Root, "cgroup/db/orders", name), "2-3\n")
 	}
-	resize := func(want cgroup.Size, o ResizeOptions) error {
+	setSize := func(want cgroup.Size, o resize.Options) error {
 		o.DryRun = true
 		_, err := a.Resize(t.Context(), "orders", want, o)
 		return err
@@ -31,18 +33,18 @@ func TestCPUResizeIsRejectedOnExclusiveCPUs(t *testing.T) {
 
 	assign(`{"policyName":"static","defaultCpuSet":"0-1","entries":{"u1":{"db":"2-3"}}}`)
 	a.kubelet.Refresh()
-	err := resize(cpu, ResizeOptions{})
-	require.ErrorIs(t, err, ErrRefused)
+	err := setSize(cpu, resize.Options{})
+	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "exclusive CPUs 2-3")
-	require.NoError(t, resize(cpu, ResizeOptions{GivesBack: true}))
-	require.NoError(t, resize(cgroup.Size{MemoryBytes: new(int64(2 << 30))}, ResizeOptions{Force: true}))
+	require.NoError(t, setSize(cpu, resize.Options{GivesBack: true}))
+	require.NoError(t, setSize(cgroup.Size{MemoryBytes: new(int64(2 << 30))}, resize.Options{Force: true}))
 
 	assign(`{"policyName":"static","defaultCpuSet":"0,2-3","entries":{"u1":{"sidecar":"1"}}}`)
-	require.NoError(t, resize(cpu, ResizeOptions{}), "only another container has exclusive CPUs")
+	require.NoError(t, setSize(cpu, resize.Options{}), "only another container has exclusive CPUs")
 }
 
 // shrunk asks for less memory than the 1 GiB that an instance of a fixture has.
-func shrunk(t *testing.T, a *Agent, mib int64, o ResizeOptions) error {
+func shrunk(t *testing.T, a *Agent, mib int64, o resize.Options) error {
 	t.Helper()
 	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(mib << 20)}, o)
 	return err
@@ -68,7 +70,7 @@ func TestBusyInstanceKeepsItsMemory(t *testing.T) {
 		"a title steers a terminal": {state.Redis, func(t *testing.T, f *fixture) { f.AddChild(t, "server", "\x1b[2J"+strings.Repeat("x", 5000)) }, `(process 4243, "\x1b[2J` + strings.Repeat("x", 96) + `")`},
 		"a backup is taken": {state.PostgreSQL, func(t *testing.T, f *fixture) {
 			f.AddChild(t, "server", `postgres: walsender backup 10.0.0.7(34110) sending backup "nightly"`)
-		}, "a backup is running (process 4243)"},
+		}, "a backup is running (process 4243, server)"},
 		"PostgreSQL recovers": {state.PostgreSQL, func(t *testing.T, f *fixture) {
 			nodetest.Write(t, f.Root+"/proc/4242/root/data/postmaster.pid", "1\n/data\n1798045637\n5432\n/tmp\n*\n 23 20\nstarting\n")
 		}, "startup or recovery is in progress"},
@@ -78,27 +80,45 @@ func TestBusyInstanceKeepsItsMemory(t *testing.T) {
 			in := f.AddInstance(t, "/db/orders", "orders")
 			in.Engine, in.DataDir = c.engine, "/data"
 			nodetest.Write(t, f.Root+"/proc/4242/root/data/postmaster.pid", "1\n/data\n1798045637\n5432\n/tmp\n*\n 23 20\nready   \n")
+			// A decrease needs a cache that is known to fit. AddChild replaces the server's arguments.
+			limitCache := func() {
+				if c.engine == state.Redis {
+					nodetest.Write(t, f.Root+"/proc/4242/cmdline", "redis-server\x00--maxmemory\x00100mb\x00")
+				}
+			}
 			f.AddChild(t, "sh", "sh") // whose parent has ended
 			f.opens(t, "0", "/dev/null", "0100000")
 			f.opens(t, "7", "/data/appendonlydir/appendonly.aof.1.incr.aof", "0102001")
+			limitCache()
 			a := f.agent(t)
-			require.NoError(t, shrunk(t, a, 512, ResizeOptions{DryRun: true}))
+			require.NoError(t, shrunk(t, a, 512, resize.Options{DryRun: true}))
 			c.begin(t, f)
+			limitCache()
 			before := f.Content(t)
 			for _, dry := range []bool{true, false} {
-				err := shrunk(t, a, 512, ResizeOptions{DryRun: dry})
-				require.ErrorIs(t, err, ErrLater)
+				err := shrunk(t, a, 512, resize.Options{DryRun: dry})
+				require.ErrorIs(t, err, reject.ErrLater)
 				require.ErrorContains(t, err, c.says+", so the server might need more than the 400Mi in use")
 			}
-			_, err := a.Fit(t.Context(), "orders", Fit{MemoryBytes: 512 << 20}, FitOptions{DryRun: true})
+			_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 512 << 20}, resize.FitOptions{DryRun: true})
 			require.ErrorContains(t, err, c.says)
 			require.Equal(t, before, f.Content(t))
 			_, err = NewServer(a, a.log).Apply(t.Context(), &agentpb.ApplyRequest{Instance: "orders", Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: new(int64(512) << 20)}}})
 			require.Equal(t, codes.Aborted, status.Code(err), "a controller asks again")
-			require.NoError(t, shrunk(t, a, 2048, ResizeOptions{DryRun: true}), "more is always possible")
-			require.NoError(t, shrunk(t, a, 512, ResizeOptions{DryRun: true, Force: true}))
+			require.NoError(t, shrunk(t, a, 2048, resize.Options{DryRun: true}), "more is always possible")
+			require.NoError(t, shrunk(t, a, 512, resize.Options{DryRun: true, Force: true}))
 		})
 	}
+}
+
+func TestAFirstLimitAboveTheMachineIsRejectedForItsSize(t *testing.T) {
+	f := newFixture(t)
+	f.AddInstance(t, "/db/orders", "orders").Engine = state.Redis
+	nodetest.Write(t, f.Root+"/cgroup/db/orders/memory.max", "max\n")
+	a := f.agent(t)
+
+	require.ErrorIs(t, shrunk(t, a, 1<<30, resize.Options{DryRun: true}), reject.ErrNoRoom)
+	require.ErrorContains(t, shrunk(t, a, 1024, resize.Options{DryRun: true}), "cache is unknown")
 }
 
 // TestResizeWaitsAfterAContainerRestart is before the agent has found it: a
@@ -111,11 +131,11 @@ func TestResizeWaitsAfterAContainerRestart(t *testing.T) {
 	require.NoError(t, os.Rename(path, path+".ended"))
 	require.NoError(t, os.CopyFS(path, os.DirFS(path+".ended")))
 	for _, to := range []cgroup.Size{{CPUMillicores: new(int64(1500))}, {MemoryBytes: new(int64(1 << 30))}} {
-		_, err := a.Resize(t.Context(), "orders", to, ResizeOptions{})
+		_, err := a.Resize(t.Context(), "orders", to, resize.Options{})
 		require.ErrorContains(t, err, "was recreated")
 		require.Equal(t, codes.Aborted, status.Code(statusOf(err)))
 	}
-	_, err := a.Fit(t.Context(), "orders", Fit{MemoryBytes: 1 << 30}, FitOptions{})
+	_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 1 << 30}, resize.FitOptions{})
 	require.ErrorContains(t, err, "was recreated")
 	require.Equal(t, codes.Aborted, status.Code(statusOf(err)))
 }

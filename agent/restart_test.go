@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/policy"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -81,7 +82,7 @@ func TestARestartWithNoAPIServerChangesNothing(t *testing.T) {
 
 	a := agent()
 	require.Equal(t, containerPath(1), find(a).ID, "nothing is declared yet")
-	require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
+	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
 	a.tick(t.Context())
 	before := find(a)
 	require.Equal(t, "bank/ledger-0/db", before.ID)
@@ -132,7 +133,7 @@ func TestPodsAreFoundBelowTheCgroupRootOfTheirKubelet(t *testing.T) {
 		a, err := New(cfg, slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
 		t.Cleanup(a.Close)
-		require.NoError(t, a.SetPolicy(t.Context(), Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
+		require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: []state.Declared{nodetest.Ledger()}}, false))
 		a.tick(t.Context())
 		require.Len(t, a.Snapshot().Instances, 1, a.Snapshot().Unresolved)
 		require.Equal(t, "bank/ledger-0/db", a.Snapshot().Instances[0].ID)

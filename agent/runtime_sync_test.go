@@ -16,7 +16,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/cgroup/fakekernel"
 	"github.com/mooring-dev/mooring/agent/cri"
+	"github.com/mooring-dev/mooring/agent/internal/fault"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/internal/writer"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -44,7 +47,7 @@ func TestCreationTimePlacementDoesNotOverrideALaterPin(t *testing.T) {
 		nodetest.Write(t, filepath.Join(dir, "cpuset.mems"+suffix), "0\n")
 	}
 	a.tick(t.Context())
-	_, err := a.Place(t.Context(), "orders", "", new(1), PlaceOptions{})
+	_, err := a.Place(t.Context(), "orders", "", new(1), placement.Options{})
 	require.NoError(t, err)
 	require.False(t, a.runtime.Born(c))
 	a.Close()
@@ -80,7 +83,7 @@ func TestAResizeIsNotUndoneByWhatTheRuntimeIsToldMeanwhile(t *testing.T) {
 	resized := make(chan error, 1)
 	err := a.runtimeSync.Sync(t.Context(), in, false, func(_ context.Context, _ string, _ cri.Place, l cri.Limits) error {
 		go func() {
-			_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1500))}, ResizeOptions{})
+			_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1500))}, resize.Options{})
 			resized <- err
 		}()
 		time.Sleep(200 * time.Millisecond) // it would be done by now
@@ -120,7 +123,7 @@ func TestALimitThatIsTakenAwayAgainDoesNotComeBackFromTheRuntime(t *testing.T) {
 	r := f.StartRuntime(t, a.runtime)
 	r.Dir = dir
 	resize := func(cpu, memory int64) error {
-		_, err := a.resizes.Restore(t.Context(), "orders", cgroup.Size{CPUMillicores: &cpu, MemoryBytes: &memory}, ResizeOptions{})
+		_, err := a.resizes.Restore(t.Context(), "orders", cgroup.Size{CPUMillicores: &cpu, MemoryBytes: &memory}, resize.Options{})
 		return err
 	}
 	require.NoError(t, resize(2000, 2<<30))
@@ -148,15 +151,15 @@ func TestTheRuntimeIsToldAfterAFaultWhatChangedDuringIt(t *testing.T) {
 				f.Confine(t, strings.Repeat("a", 64), 0)
 				a := f.agent(t)
 				r := f.StartRuntime(t, a.runtime)
-				_, _, err := a.StartFault(t.Context(), throttle("f1"), FaultOptions{})
+				_, _, err := a.StartFault(t.Context(), throttle("f1"), fault.Options{})
 				require.NoError(t, err)
 				want := ""
 				if pinned {
-					_, err = a.Place(t.Context(), "orders", "", new(1), PlaceOptions{})
+					_, err = a.Place(t.Context(), "orders", "", new(1), placement.Options{})
 					require.NoError(t, err)
 					want = "2-3 1"
 				}
-				_, err = a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, ResizeOptions{})
+				_, err = a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{})
 				require.NoError(t, err)
 				a.runtimeSync.Retry(t.Context(), time.Now())
 				require.Empty(t, r.Told, "it would write the fault's limit for good")
@@ -195,10 +198,10 @@ func TestRejectedRuntimeUpdateIsRetried(t *testing.T) {
 				r := f.StartRuntime(t, a.runtime)
 				r.Refuses = errors.New("not now")
 				if faulted {
-					_, _, err := a.StartFault(t.Context(), throttle("f1"), FaultOptions{})
+					_, _, err := a.StartFault(t.Context(), throttle("f1"), fault.Options{})
 					require.NoError(t, err)
 				}
-				_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, ResizeOptions{})
+				_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{})
 				require.NoError(t, err)
 				if faulted {
 					_, err = a.StopFault("f1")
@@ -231,7 +234,7 @@ func TestTheRuntimeIsToldWhenItIsBackWhatChangedMeanwhile(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/"+strings.Repeat("a", 64), "orders")
 	a := f.agent(t)
-	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, ResizeOptions{})
+	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{})
 	require.NoError(t, err)
 	a.runtimeSync.Retry(t.Context(), time.Now())
 	r := f.StartRuntime(t, a.runtime)

@@ -18,8 +18,12 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/internal/capacity"
+	"github.com/mooring-dev/mooring/agent/internal/fault"
+	"github.com/mooring-dev/mooring/agent/internal/placement"
 	"github.com/mooring-dev/mooring/agent/internal/policy"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/resize"
 	"github.com/mooring-dev/mooring/agent/internal/witness"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
@@ -28,15 +32,19 @@ import (
 // Server implements the gRPC API of an Agent.
 type Server struct {
 	agentpb.UnimplementedAgentServer
+	// PublicMetrics answers Metrics. It may be nil.
+	PublicMetrics func(prefixes []string) (string, error)
+
 	agent *Agent
 	log   *slog.Logger
 
 	witness *witness.Witness
+	slots   *requestSlots
 }
 
 // NewServer returns a Server for the given Agent.
 func NewServer(a *Agent, log *slog.Logger) *Server {
-	return &Server{agent: a, log: log, witness: &witness.Witness{}}
+	return &Server{agent: a, log: log, witness: &witness.Witness{}, slots: newRequestSlots()}
 }
 
 // ServeUnix serves gRPC on the agent's Unix socket until ctx ends. The socket's mode is 0600, so only
@@ -60,7 +68,10 @@ func (s *Server) ServeUnix(ctx context.Context) error {
 	if err := os.Chmod(path, 0o600); err != nil {
 		return errors.Join(fmt.Errorf("set socket permissions: %w", err), l.Close())
 	}
-	g := grpc.NewServer(grpc.UnaryInterceptor(s.recoverUnary), grpc.StreamInterceptor(s.recoverStream), grpc.WaitForHandlers(true))
+	g := grpc.NewServer(
+		grpc.ChainUnaryInterceptor(s.recoverUnary, s.slots.await), grpc.ChainStreamInterceptor(s.recoverStream, s.slots.subscribe),
+		grpc.WaitForHandlers(true), grpc.MaxConcurrentStreams(maxStreams), grpc.MaxRecvMsgSize(maxMessage),
+	)
 	agentpb.RegisterAgentServer(g, s)
 	s.registerQueries(g)
 	stop := context.AfterFunc(ctx, g.Stop)
@@ -131,10 +142,10 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		if d.Placement.Node != nil {
 			node = new(int(d.Placement.GetNode()))
 		}
-		o := PlaceOptions{Everywhere: d.Placement.GetAllNodes(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(), Cores: d.Placement.GetCores()}
+		o := placement.Options{Everywhere: d.Placement.GetAllNodes(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(), Cores: d.Placement.GetCores()}
 		o.Force = r.GetForce()
-		if o.Cores != CoresShared && !slices.Contains(policy.CoresValues(), o.Cores) || o.Everywhere && o.Cores != "" {
-			return nil, reject.Invalid(fmt.Errorf("invalid cores %q: use %q, or one of %q together with specific NUMA nodes", o.Cores, CoresShared, policy.CoresValues()[1:]))
+		if o.Cores != placement.CoresShared && !slices.Contains(policy.CoresValues(), o.Cores) || o.Everywhere && o.Cores != "" {
+			return nil, reject.Invalid(fmt.Errorf("invalid cores %q: use %q, or one of %q together with specific NUMA nodes", o.Cores, placement.CoresShared, policy.CoresValues()[1:]))
 		}
 		if d.Placement.GetRebalance() {
 			if node == nil || o.Everywhere {
@@ -148,9 +159,10 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 	case *agentpb.ApplyRequest_Size:
 		want := cgroup.Size{CPUMillicores: d.Size.CpuMillicores, MemoryBytes: d.Size.MemoryBytes}
 		began := time.Now()
-		out, err := s.agent.Resize(ctx, r.GetInstance(), want, ResizeOptions{
+		out, err := s.agent.Resize(ctx, r.GetInstance(), want, resize.Options{
 			Force: r.GetForce(), Raw: r.GetRaw(), AboveRed: r.GetAboveRed(), GivesBack: r.GetGivesBack(),
 			DryRun: r.GetDryRun(), PodUID: r.GetPodUid(), BypassKubelet: r.GetBypassKubelet(),
+			AcceptUnknownCache: r.GetAcceptUnknownCache(),
 		})
 		if r.GetEpoch() == 0 && !r.GetDryRun() { // the controller counts its own resizes
 			s.agent.resizes.CountRequest(began, err)
@@ -159,33 +171,36 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 	case *agentpb.ApplyRequest_Resize:
 		return s.applyResize(ctx, r, d.Resize)
 	case *agentpb.ApplyRequest_Fit:
-		want := Fit{MemoryBytes: d.Fit.GetMemoryBytes(), CacheBytes: d.Fit.GetCacheBytes(), Sized: d.Fit.CacheBytes != nil}
+		want := resize.Fit{MemoryBytes: d.Fit.GetMemoryBytes(), CacheBytes: d.Fit.GetCacheBytes(), Sized: d.Fit.CacheBytes != nil}
 		want.KeepKeys = d.Fit.GetKeepKeys()
-		f, err := s.agent.Fit(ctx, r.GetInstance(), want, FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
+		want.CheckCache = !r.GetGivesBack()
+		want.AcceptUnknownCache = r.GetAcceptUnknownCache()
+		f, err := s.agent.Fit(ctx, r.GetInstance(), want, resize.FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return fittingToPB(f), err
 	case *agentpb.ApplyRequest_StartSize:
 		return s.applyStartSize(ctx, r, d.StartSize)
 	case *agentpb.ApplyRequest_Burst:
-		out, err := s.agent.Burst(ctx, r.GetInstance(), d.Burst.GetPercent(), ResizeOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
+		out, err := s.agent.Burst(ctx, r.GetInstance(), d.Burst.GetPercent(), resize.Options{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return outcomeToPB(out), err
 	case *agentpb.ApplyRequest_KeepCache:
-		id, err := s.agent.KeepCache(r.GetInstance(), d.KeepCache.GetFromBytes(), d.KeepCache.GetToBytes(), FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
+		id, err := s.agent.KeepCache(r.GetInstance(), d.KeepCache.GetFromBytes(), d.KeepCache.GetToBytes(), resize.FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return &agentpb.ApplyReply{Instance: sanitizeUTF8(id)}, err
 	case *agentpb.ApplyRequest_Reserve:
 		if d.Reserve.GetSize() == nil {
 			return nil, reject.Invalid(errors.New("a reservation requires a size"))
 		}
 		want := cgroup.Size{CPUMillicores: d.Reserve.Size.CpuMillicores, MemoryBytes: d.Reserve.Size.MemoryBytes}
-		o := ReserveOptions{DryRun: r.GetDryRun(), Grows: d.Reserve.GetGrows(), AboveRed: r.GetAboveRed(), PodUID: r.GetPodUid()}
+		o := capacity.ReserveOptions{DryRun: r.GetDryRun(), Grows: d.Reserve.GetGrows(), AboveRed: r.GetAboveRed(), PodUID: r.GetPodUid()}
 		id, err := s.agent.Reserve(r.GetInstance(), want, d.Reserve.GetPeriod().AsDuration(), o)
 		return &agentpb.ApplyReply{Instance: sanitizeUTF8(id)}, err
 	case *agentpb.ApplyRequest_Fault:
 		return s.applyFault(ctx, r, d.Fault)
 	case *agentpb.ApplyRequest_Policy:
 		declared, unread := declaredOf(d.Policy, s.agent.cfg.Version)
-		all := Declarations{
+		all := policy.Declarations{
 			Digest: d.Policy.GetDigest(), Pods: declared, Unread: unread, Lines: thresholdsOf(d.Policy.GetLines()),
 			Isolation: isolationRulesOf(d.Policy.GetIsolation()), Gateways: gatewayTextsOf(d.Policy),
+			Conflicts: conflictsOf(d.Policy), Unmatched: d.Policy.GetUnmatchedPods(),
 		}
 		if err := s.agent.SetPolicy(ctx, all, r.GetDryRun()); err != nil {
 			return nil, err
@@ -204,7 +219,7 @@ func (s *Server) applyFault(ctx context.Context, r *agentpb.ApplyRequest, d *age
 		UID: r.GetUid(), Kind: d.GetKind(), Instance: r.GetInstance(),
 		Params: d.GetParams(), Duration: d.GetDuration().AsDuration(),
 	}
-	o := FaultOptions{NotAfter: timeOf(d.GetNotAfter()), Lease: d.GetLease().AsDuration(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(), Controller: r.GetEpoch() != 0}
+	o := fault.Options{NotAfter: timeOf(d.GetNotAfter()), Lease: d.GetLease().AsDuration(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(), Controller: r.GetEpoch() != 0}
 	f, changes, err := s.agent.StartFault(ctx, spec, o)
 	if err != nil {
 		return nil, err
@@ -286,13 +301,13 @@ func (s *Server) Capabilities(context.Context, *agentpb.CapabilitiesRequest) (*a
 func statusOf(err error) error {
 	code := codes.Internal
 	switch {
-	case errors.Is(err, ErrInvalid):
+	case errors.Is(err, reject.ErrInvalid):
 		code = codes.InvalidArgument
-	case errors.Is(err, ErrNoRoom):
+	case errors.Is(err, reject.ErrNoRoom):
 		code = codes.OutOfRange
-	case errors.Is(err, ErrRefused):
+	case errors.Is(err, reject.ErrRefused):
 		code = codes.FailedPrecondition
-	case errors.Is(err, ErrLater):
+	case errors.Is(err, reject.ErrLater):
 		code = codes.Aborted // the controller retries
 	case errors.Is(err, context.DeadlineExceeded):
 		code = codes.DeadlineExceeded

@@ -29,10 +29,13 @@ func sessionsPolicyOf(p *agentpb.SessionsPolicy) (state.SessionsPolicy, error) {
 	if p == nil {
 		return state.SessionsPolicy{}, nil
 	}
-	return policy.Sessions{
+	sessions, err := policy.Sessions{
 		LongTransaction: p.GetLongTransaction().AsDuration(), LoadMetrics: p.GetLoadMetrics(),
 		CheckAccess: p.GetCheckAccess(), ExpectedUsers: p.GetExpectedUsers(), ExpectedNetworks: p.GetExpectedNetworks(),
 	}.Parse()
+	sessions.LongTransactionOmitted = p.GetLongTransactionOmitted()
+	sessions.LoadMetricsOmitted = p.GetLoadMetricsOmitted()
+	return sessions, err
 }
 
 // Sessions implements agentpb.AgentServer.

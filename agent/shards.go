@@ -2,9 +2,12 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/trend"
 )
 
 // shardsServer receives the leader's comparisons of shards.
@@ -23,5 +26,42 @@ func (s shardsServer) SetComparisons(
 	}
 	defer leave()
 	s.agent.findings.Peers.Set(r.GetByInstance(), time.Now())
+	for id, c := range r.GetByInstance() {
+		if err := s.agent.inherit(id, c.GetFormerPrimary()); err != nil {
+			return nil, statusOf(reject.Invalid(err))
+		}
+	}
 	return &agentpb.SetComparisonsReply{}, nil
+}
+
+// bequest returns the baseline of a primary that was replaced at the given time.
+func (a *Agent) bequest(id string, replaced time.Time) (*agentpb.HistoryReply, error) {
+	h, err := a.trends.HistoryWithRestored(id)
+	if err != nil {
+		return nil, statusOf(reject.Refused(err))
+	}
+	h.Baseline = a.findings.Baselines.Of(h.Key)
+
+	data, err := h.Bequest(replaced).Encode()
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return &agentpb.HistoryReply{Instance: sanitizeUTF8(h.ID), Baseline: data}, nil
+}
+
+// inherit gives a new primary the result of bequest, which may be empty.
+func (a *Agent) inherit(id string, bequest []byte) error {
+	if len(bequest) == 0 {
+		return nil
+	}
+	baseline, err := trend.DecodeBaseline(bequest)
+	if err != nil {
+		return err
+	}
+	x, found := a.identityOf(func(x trend.Identity) bool { return x.ID == id })
+	if !found {
+		return fmt.Errorf("%w of %q", trend.ErrUnknown, id)
+	}
+	a.findings.Baselines.Set(x.Key, baseline, x.Last)
+	return nil
 }

@@ -111,6 +111,10 @@ func statementsOf(p *agentpb.StatementsPolicy) (state.StatementsPolicy, error) {
 		TLSTextByDefault: p.GetTlsTextByDefault(),
 		Slow:             p.GetSlow().AsDuration(), Audit: audit, FoldNumberedTables: p.GetFoldNumberedTables(),
 		KeepAgentAudit: p.GetKeepAgentAudit(), Tags: tagPolicyOf(p), AuditRules: rules,
+		Omitted: state.OmittedFields{
+			Top: p.GetTopOmitted(), Slow: p.GetSlowOmitted(), Text: p.GetTextOmitted(), Audit: p.GetAuditOmitted(),
+			FoldNumberedTables: p.GetFoldNumberedTablesOmitted(),
+		},
 	}
 	return s, policy.CheckStatements(s)
 }

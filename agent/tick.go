@@ -65,6 +65,8 @@ func (a *Agent) tick(ctx context.Context) {
 	timed("peers", func() error { return a.usage.ReportPeers(next) })
 	next.Resizes = a.resizes.Stats()
 	a.resizes.ReportCaches(next)
+	a.resizes.ReportBackups(next)
+	a.postgresFiles.Report(next)
 	a.isolation.Report(next)
 	a.findings.Report(next)
 	a.reportKubernetes(next)

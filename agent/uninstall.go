@@ -30,11 +30,12 @@ import (
 
 // Uninstall reverts the agent's changes to this node and removes its files. It rolls back open
 // operations, restores pinned cpusets, I/O limits and weights, and removes the helper cgroups, the socket and
-// the state directory. It prints each step to w. Resized limits and statement records are kept.
+// the state files. It prints each step to w. Resized limits are kept, and so is what the agent has measured and
+// recorded, unless purge is set.
 //
 // Uninstall fails while an agent is running. If a rollback fails, it keeps the state directory so that
 // it can be run again.
-func Uninstall(ctx context.Context, cfg Config, log *slog.Logger, w io.Writer) error {
+func Uninstall(ctx context.Context, cfg Config, purge bool, log *slog.Logger, w io.Writer) error {
 	if c, err := net.Dial("unix", cfg.Socket); err == nil {
 		return errors.Join(fmt.Errorf("an agent is listening on %s: stop it first", cfg.Socket), c.Close())
 	}
@@ -51,7 +52,7 @@ func Uninstall(ctx context.Context, cfg Config, log *slog.Logger, w io.Writer) e
 			return err
 		}
 	}
-	return errors.Join(removeCgroups(ctx, cfg.CgroupRoot, w), removeSocket(cfg.Socket, w), removeState(cfg.StateDir, w))
+	return errors.Join(removeCgroups(ctx, cfg.CgroupRoot, w), removeSocket(cfg.Socket, w), removeState(cfg.StateDir, purge, w))
 }
 
 // undoAll unpins all instances. Its error also lists the operations that New could not roll back.
@@ -154,9 +155,28 @@ func isStateFile(name string) bool {
 	return slices.Contains(ownFiles, name)
 }
 
+// storedData describes an entry of the state directory that holds measurements or records, or returns "".
+func storedData(e fs.DirEntry) string {
+	switch name := e.Name(); {
+	case e.IsDir() && name == history.Dir:
+		return "history, incidents and records"
+	case e.IsDir() && name == inspection.Dir:
+		return "inspections"
+	case !e.Type().IsRegular():
+		return ""
+	case name == capacity.ProfilesFile:
+		return "usage profiles"
+	case name == collect.IdentitiesFile:
+		return "instance IDs of the history"
+	case filepath.Ext(name) == ".jsonl":
+		return "statement records"
+	}
+	return ""
+}
+
 // removeState removes the agent's state files, then the lock file, and then the directory if it is
-// empty. It keeps and lists statement records, because they may be needed for an audit.
-func removeState(dir string, w io.Writer) error {
+// empty. Without purge, it keeps and lists the stored data.
+func removeState(dir string, purge bool, w io.Writer) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -166,21 +186,21 @@ func removeState(dir string, w io.Writer) error {
 	}
 	var left []string
 	var errs []error
-	records := false
+	kept := false
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
-		switch {
+		switch data := storedData(e); {
+		case data != "" && purge:
+			errs = append(errs, removeTree(path, w))
+		case data != "":
+			kept = true
+			fmt.Fprintf(w, "kept %s: %s; --purge deletes them\n", path, data)
 		case e.IsDir() && e.Name() == "keepers":
 			errs = append(errs, removeKeepers(path, w))
-		case e.IsDir() && (e.Name() == history.Dir || e.Name() == inspection.Dir):
-			errs = append(errs, removeTree(path, w))
 		case e.IsDir() && e.Name() == "commands":
 			if err := removeOne(path, w); err != nil {
 				errs = append(errs, fmt.Errorf("a custom command might not be reverted; check its effects, then remove the files in this directory: %w", err))
 			}
-		case e.Type().IsRegular() && filepath.Ext(path) == ".jsonl":
-			records = true
-			fmt.Fprintf(w, "kept %s: statement records; remove them when they are no longer needed\n", path)
 		case !e.Type().IsRegular() || !isStateFile(e.Name()):
 			left = append(left, path)
 		case e.Name() != "lock":
@@ -191,7 +211,7 @@ func removeState(dir string, w io.Writer) error {
 	if len(left) > 0 {
 		errs = append(errs, fmt.Errorf("the state directory was kept because it contains other files; move them and run uninstall again: %s", strings.Join(left, ", ")))
 	}
-	if err := errors.Join(errs...); err != nil || records {
+	if err := errors.Join(errs...); err != nil || kept {
 		return err
 	}
 	return removeOne(dir, w)

@@ -25,7 +25,7 @@ func (f *fixture) uninstall(t *testing.T, cfg Config) (string, error) {
 	t.Helper()
 	cfg.Socket = filepath.Join(f.Root, "agent.sock")
 	var out bytes.Buffer
-	err := Uninstall(t.Context(), cfg, slog.New(slog.DiscardHandler), &out)
+	err := Uninstall(t.Context(), cfg, false, slog.New(slog.DiscardHandler), &out)
 	return out.String(), err
 }
 
@@ -193,14 +193,30 @@ func TestUninstallRefusesWhileAnAgentAnswers(t *testing.T) {
 	l, err := net.Listen("unix", cfg.Socket)
 	require.NoError(t, err)
 	defer l.Close()
-	err = Uninstall(t.Context(), cfg, slog.New(slog.DiscardHandler), &bytes.Buffer{})
+	err = Uninstall(t.Context(), cfg, false, slog.New(slog.DiscardHandler), &bytes.Buffer{})
 	require.ErrorContains(t, err, "stop it first")
 	require.DirExists(t, cfg.StateDir)
 }
 
-func TestUninstallRemovesTheHistory(t *testing.T) {
-	dir := t.TempDir()
-	require.NoError(t, os.MkdirAll(filepath.Join(dir, "history/v1/instance"), 0o700))
-	require.NoError(t, removeState(dir, &bytes.Buffer{}))
-	require.NoDirExists(t, dir)
+func TestOnlyPurgeDeletesStoredData(t *testing.T) {
+	f := newFixture(t)
+	a := f.agent(t)
+	a.Close()
+	cfg := a.cfg
+	cfg.Socket = filepath.Join(f.Root, "agent.sock")
+	stored := []string{"history/v1/a/identity.json", "history/records-v1/a/1", "inspections/a", "records.jsonl"}
+	for _, name := range stored {
+		nodetest.Write(t, filepath.Join(cfg.StateDir, name), "{}")
+	}
+
+	out, err := f.uninstall(t, cfg)
+	require.NoError(t, err)
+	require.Contains(t, out, "kept "+filepath.Join(cfg.StateDir, "history"))
+	for _, name := range stored {
+		require.FileExists(t, filepath.Join(cfg.StateDir, name))
+	}
+	require.NoFileExists(t, filepath.Join(cfg.StateDir, "journal"))
+
+	require.NoError(t, Uninstall(t.Context(), cfg, true, slog.New(slog.DiscardHandler), &bytes.Buffer{}))
+	require.NoDirExists(t, cfg.StateDir)
 }

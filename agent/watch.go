@@ -91,6 +91,14 @@ func outline(s *state.Snapshot) uint64 {
 		}
 		if a := in.Active; a != nil { // admission counts copies and voters
 			fmt.Fprintf(&h, " copy %q %t %d", a.Copy, a.Votes != nil && *a.Votes, a.Voters)
+			outlineDurability(&h, a.Durability)
+		}
+		maphash.WriteComparable(&h, in.BackupRunning)
+		if c := in.Configured; c != nil {
+			maphash.WriteComparable(&h, c.Role)
+			if c.Needed != nil {
+				maphash.WriteComparable(&h, *c.Needed)
+			}
 		}
 		if in.Placement != nil {
 			fmt.Fprintf(&h, " node %v", in.Placement.Nodes())
@@ -110,6 +118,17 @@ func outline(s *state.Snapshot) uint64 {
 		fmt.Fprintf(&h, "%q %t %q\n", c.Name, c.OK, c.Detail)
 	}
 	return h.Sum64()
+}
+
+// outlineDurability omits the position, which changes with every commit.
+func outlineDurability(h *maphash.Hash, d *state.Durability) {
+	if d == nil {
+		return
+	}
+	fmt.Fprintf(h, " needs %d %q %t %t", d.Needed, d.Rule, d.Listed, d.Acknowledges)
+	for _, s := range d.Standbys {
+		maphash.WriteComparable(h, s)
+	}
 }
 
 // brief returns a copy of a snapshot without the statement and collector statistics.

@@ -7,9 +7,9 @@
  * netem has no deadline of its own, so the classifiers check a deadline and a lease for every packet. After either has
  * passed, packets bypass the fault, whether or not the agent is alive.
  *
- * The programs are named after their hooks on the host's end of a veth pair: on_cls_egress sees what the instance
- * receives, and on_cls_ingress what it sends. Inside the instance's namespace, they are attached to the
- * opposite hooks, and a mirred action moves the packets to delay to an ifb device with netem.
+ * The programs are named from the network's side: on_cls_egress sees what the instance receives, and on_cls_ingress
+ * what it sends. They are attached to the opposite hooks inside the instance's namespace.
+ * A mirred action moves the packets to delay to an ifb device with netem.
  *
  * Only IP packets are affected. ARP and IPv6 neighbor discovery always pass. Without them, peers would
  * get an immediate "host unreachable" error instead of a timeout.
@@ -173,7 +173,7 @@ static __always_inline int seen_above(struct __sk_buff *skb, const struct packet
 	__u8 mac[ETH_ALEN];
 	__u32 *upper;
 
-	if (!setting(inside) || !p->link)
+	if (!p->link)
 		return 0;
 	if (skb->vlan_present && (skb->vlan_tci & VLAN_ID))
 		return 1;
@@ -396,7 +396,7 @@ enum { NO_MATCH = 0, MATCH = -1 };
 SEC("tc")
 int on_cls_egress(struct __sk_buff *skb)
 {
-	int pass = setting(inside) && setting(received) ? NO_MATCH : TC_ACT_UNSPEC;
+	int pass = setting(received) ? NO_MATCH : TC_ACT_UNSPEC;
 	struct packet p = {};
 	__u32 text = 0;
 
@@ -425,7 +425,7 @@ int on_cls_egress(struct __sk_buff *skb)
 	if (!setting(received) || (setting(corrupt) && !reset_checksum(skb)))
 		return pass;
 	count_hit();
-	return setting(inside) ? MATCH : TC_ACT_OK; /* to the filter's action or class */
+	return MATCH; /* to the filter's action */
 }
 
 /*
@@ -456,7 +456,7 @@ int on_cls_ingress(struct __sk_buff *skb)
 	struct packet p = {};
 
 	/* At an egress hook, a packet with an input interface is being forwarded or has returned from a queue. */
-	if (!gate_open() || (setting(inside) && skb->ingress_ifindex))
+	if (!gate_open() || skb->ingress_ifindex)
 		return TC_ACT_UNSPEC;
 	if (!read_packet(skb, &p) || seen_above(skb, &p, 1))
 		return TC_ACT_UNSPEC;
@@ -468,7 +468,7 @@ int on_cls_ingress(struct __sk_buff *skb)
 			return TC_ACT_UNSPEC;
 		count_hit();
 		/* TC_ACT_SHOT at an egress hook would report the loss to the sender. */
-		return setting(inside) ? TC_ACT_STOLEN : TC_ACT_SHOT;
+		return TC_ACT_STOLEN;
 	}
 	if (reject(skb, &p))
 		count_hit();

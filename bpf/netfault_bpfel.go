@@ -55,9 +55,7 @@ type netfaultNetRule struct {
 	Dns      uint32
 	Requests uint32
 	Spoilt   uint32
-	Inside   uint32
 	Queue    uint32
-	Padding  uint32
 }
 
 type netfaultNetSocket struct {

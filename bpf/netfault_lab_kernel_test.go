@@ -36,13 +36,6 @@ func startLocalPod(t *testing.T) *testPod {
 	return pod
 }
 
-func hostLinkIndex(t *testing.T) int {
-	t.Helper()
-	l, err := net.InterfaceByName(hostLink)
-	require.NoError(t, err)
-	return l.Index
-}
-
 func (p *testPod) tc(t *testing.T, command string) {
 	t.Helper()
 	runIn(t, p.name, "", strings.Fields("tc "+command)...)

@@ -128,7 +128,7 @@ func settingsOf(r *change.NetRule, queue int) netfaultNetRule {
 		Received: boolean(r.Holds()), Corrupt: r.CorruptPPM,
 		Sent: sentCodes[r.Sent], SentPpm: r.SentPPM, Dns: uint32(r.DNSCode),
 		Requests: boolean(r.Statement != ""), Spoilt: r.SpoiltPPM,
-		Inside: boolean(r.Namespace != nil), Queue: uint32(queue),
+		Queue: uint32(queue),
 	}
 	// If the rule has a queue, netem drops the packets instead.
 	if !r.Holds() {

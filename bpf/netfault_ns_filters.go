@@ -312,7 +312,7 @@ func (ns *namespace) describe(omit func(slot) bool, foreign bool) (lines []strin
 				return nil, err
 			}
 			if foreign && !slices.ContainsFunc(filters, ownsHook) {
-				lines = append(lines, name+": "+describeQdisc(q, nil, nil)[0])
+				lines = append(lines, name+": "+describeQdisc(q))
 			}
 			for _, f := range filters {
 				if s, ours := filterSlot(f); ours && !omit(s) || !ours && foreign {

@@ -308,7 +308,12 @@ func attachPlugin(t *testing.T, namespace, name string, attach ebpf.AttachType, 
 		if err := netlink.QdiscAdd(clsact(l.Attrs().Index)); err != nil && !errors.Is(err, unix.EEXIST) {
 			return err
 		}
-		filter := sentFilter(l.Attrs().Index, 0, program.FD(), "plugin")
+		filter := &netlink.BpfFilter{
+			FilterAttrs: netlink.FilterAttrs{
+				LinkIndex: l.Attrs().Index, Parent: netlink.HANDLE_MIN_INGRESS, Handle: 1, Priority: 1, Protocol: unix.ETH_P_ALL,
+			},
+			Fd: program.FD(), Name: "plugin", DirectAction: true,
+		}
 		if attach == ebpf.AttachTCXEgress {
 			filter.Parent = netlink.HANDLE_MIN_EGRESS
 		}

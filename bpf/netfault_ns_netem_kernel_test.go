@@ -72,7 +72,7 @@ func TestNamespaceFaultRates(t *testing.T) {
 		u := pod.path(t, "", podIP)
 		u.received.Store(0)
 		inject(t, n, pod.rule(change.NetRule{BytesPerSecond: rate}))
-		// A slow machine delivers less, never more. "make accuracy" measures the precision.
+		// A slow machine delivers less, never more. "make bench-accuracy" measures the precision.
 		start := time.Now()
 		require.Eventually(t, func() bool {
 			_, err := u.client.Write(make([]byte, payload))

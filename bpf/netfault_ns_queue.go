@@ -45,9 +45,7 @@ func (ns *namespace) addQueue(r *change.NetRule) (int, error) {
 	}
 	// Without an address, the device sends no packets of its own. The call fails if the kernel has no IPv6.
 	_ = ns.handle.LinkSetIP6AddrGenMode(queue, addrGenModeNone)
-	netem := band.qdisc(queue.Index, 0)
-	netem.Parent = netlink.HANDLE_ROOT
-	if err := ns.handle.QdiscAdd(netem); err != nil {
+	if err := ns.handle.QdiscAdd(band.qdisc(queue.Index)); err != nil {
 		return 0, netemError(err)
 	}
 	if err := ns.handle.LinkSetUp(queue); err != nil {

@@ -42,19 +42,8 @@ func chooseRequests(spec *ebpf.CollectionSpec, r change.NetRule) error {
 	return nil
 }
 
-// SetExecutions replaces the prepared statements that a fault matches, in addition to requests that
-// contain the statement's text. It fails if they do not all fit in the map, and does nothing if
-// the slot has no fault.
-func (n *NetFaults) SetExecutions(link, place int, all []Execution) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	g := n.gates[netPlace{link, place}]
-	if g == nil {
-		return nil
-	}
-	return g.setExecutions(all)
-}
-
+// setExecutions replaces the prepared statements that a fault matches, in addition to requests that contain the
+// statement's text. It fails if they do not all fit in the map.
 func (g *netGate) setExecutions(all []Execution) error {
 	wanted := map[netfaultNetPrepared]bool{}
 	for _, e := range all {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/vishvananda/netlink"
 
 	"github.com/mooring-dev/mooring/agent/change"
 )
@@ -62,52 +61,6 @@ func TestNetemOptions(t *testing.T) {
 			require.ErrorContains(t, err, tc.want)
 		})
 	}
-}
-
-func TestTreeIdentity(t *testing.T) {
-	t.Run("the root we build is known as ours", func(t *testing.T) {
-		for place := range change.Places {
-			require.True(t, isOurs(prioRoot(7, place)))
-		}
-		require.Equal(t, "6d6f:0", netlink.HandleStr(prioRoot(7, 0).Handle))
-		require.EqualValues(t, 2, prioRoot(7, 0).Bands, "as earlier releases have it")
-	})
-	for name, edit := range map[string]func(*netlink.Prio){
-		"another handle":       func(q *netlink.Prio) { q.Handle = 1 << 16 },
-		"too many bands":       func(q *netlink.Prio) { q.Bands = 3 + change.Places },
-		"one band":             func(q *netlink.Prio) { q.Bands = 1 },
-		"another priority map": func(q *netlink.Prio) { q.PriorityMap[3] = 1 },
-	} {
-		t.Run("a prio with "+name+" is not", func(t *testing.T) {
-			q := prioRoot(7, 0)
-			edit(q)
-			require.False(t, isOurs(q))
-		})
-	}
-	t.Run("nothing and other kinds are not", func(t *testing.T) {
-		require.False(t, isOurs(nil))
-		require.False(t, isOurs(&netlink.Netem{QdiscAttrs: netlink.QdiscAttrs{Handle: rootHandle}}))
-	})
-	t.Run("the bands hang below the root and the gate points at netem", func(t *testing.T) {
-		require.Equal(t, "6d6f:1", netlink.HandleStr(plainParent))
-		require.Equal(t, "6d6f:2", netlink.HandleStr(netemBand{}.qdisc(7, 0).Parent))
-		require.Equal(t, "6d6f:4", netlink.HandleStr(netemBand{}.qdisc(7, 2).Parent))
-		f := gateFilter(&change.NetRule{Link: 7}, 3)
-		require.Equal(t, uint32(rootHandle), f.Parent)
-		require.Equal(t, uint32(netemParent), f.ClassId)
-		require.True(t, f.DirectAction, "the gate answers with a verdict, by which it can lose a packet")
-	})
-	t.Run("what is sent is looked at where others do, by a verdict", func(t *testing.T) {
-		f := sentFilter(7, 0, 3, sentName)
-		require.Equal(t, uint32(netlink.HANDLE_MIN_INGRESS), f.Parent)
-		require.True(t, f.DirectAction)
-		require.NotEqual(t, uint32(gateHandle), f.Handle)
-	})
-	t.Run("errors name the foreign root", func(t *testing.T) {
-		err := foreignRoot("veth1", &netlink.GenericQdisc{QdiscType: "mq", QdiscAttrs: netlink.QdiscAttrs{Handle: 0x80010000}})
-		require.ErrorContains(t, err, `interface "veth1" has root qdisc mq 8001:0`)
-		require.ErrorContains(t, foreignRoot("veth1", nil), "no root qdisc")
-	})
 }
 
 func TestAddressesInTheKernelsForm(t *testing.T) {

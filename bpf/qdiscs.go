@@ -3,59 +3,96 @@ package bpf
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"github.com/vishvananda/netns"
+	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// ErrNoLink is returned if an interface does not exist or its index has been reused.
-var ErrNoLink = errors.New("no such interface")
+const dumpTries = 10
 
-// LinkDisciplines lists the qdiscs and filters of an interface in the calling thread's network
-// namespace, as sorted lines. It omits counters and program IDs, so two lists are equal unless the
-// configuration has changed. It changes nothing.
-func LinkDisciplines(link int, name string) ([]string, error) {
-	return listQdiscs(link, name, nil)
+// trafficControl manages the qdiscs and filters of one network namespace through netlink.
+type trafficControl struct {
+	handle *netlink.Handle
+	// sockets is for requests that the netlink library cannot express.
+	sockets map[int]*nl.SocketHandle
 }
 
-// listQdiscs is like LinkDisciplines, but omits the qdiscs and filters that the faults in the given
-// slots use.
-func listQdiscs(link int, name string, omitted []int) ([]string, error) {
-	tc, err := openTrafficControl()
+func openTrafficControl() (*trafficControl, error) {
+	handle, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+	if err != nil {
+		return nil, fmt.Errorf("open netlink: %w", err)
+	}
+	sock, err := nl.GetNetlinkSocketAt(netns.None(), netns.None(), unix.NETLINK_ROUTE)
+	if err != nil {
+		handle.Close()
+		return nil, fmt.Errorf("open netlink: %w", err)
+	}
+	return &trafficControl{
+		handle:  handle,
+		sockets: map[int]*nl.SocketHandle{unix.NETLINK_ROUTE: {Socket: sock}},
+	}, nil
+}
+
+func (c *trafficControl) close() {
+	c.handle.Close()
+	for _, s := range c.sockets {
+		s.Close()
+	}
+}
+
+// root returns the root qdisc, or nil if the kernel shows none.
+func (c *trafficControl) root(link int) (netlink.Qdisc, error) {
+	all, err := c.qdiscs(link)
 	if err != nil {
 		return nil, err
 	}
-	defer tc.close()
-	l, err := tc.handle.LinkByIndex(link)
-	if errors.As(err, &netlink.LinkNotFoundError{}) {
-		return nil, fmt.Errorf("find interface %d (%q): %w", link, name, ErrNoLink)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("find interface %d (%q): %w", link, name, err)
-	}
-	if got := l.Attrs().Name; got != name {
-		return nil, fmt.Errorf("interface %d is %q, not %q: %w", link, got, name, ErrNoLink)
-	}
-	all, err := tc.qdiscs(link)
-	if err != nil {
-		return nil, err
-	}
-	var out []string
 	for _, q := range all {
-		var filters []netlink.Filter
-		for _, parent := range filterParents(q) {
-			some, err := tc.filters(link, parent)
-			if err != nil {
-				return nil, err
-			}
-			filters = append(filters, some...)
+		if q.Attrs().Parent == netlink.HANDLE_ROOT {
+			return q, nil
 		}
-		out = append(out, describeQdisc(q, filters, omitted)...)
 	}
-	slices.Sort(out)
-	return slices.Compact(out), nil
+	return nil, nil
+}
+
+// qdiscs returns the qdiscs of one interface, or of all if link is 0.
+func (c *trafficControl) qdiscs(link int) ([]netlink.Qdisc, error) {
+	var on netlink.Link
+	if link != 0 {
+		on = &netlink.GenericLink{LinkAttrs: netlink.LinkAttrs{Index: link}}
+	}
+	all, err := c.handle.QdiscList(on)
+	// The kernel dumps the qdiscs of all interfaces, so adding or deleting any interface interrupts the
+	// dump.
+	for try := 1; try < dumpTries && errors.Is(err, netlink.ErrDumpInterrupted); try++ {
+		all, err = c.handle.QdiscList(on)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list qdiscs: %w", err)
+	}
+	return all, nil
+}
+
+// filters returns the filters that are attached to one parent handle.
+func (c *trafficControl) filters(link int, parent uint32) ([]netlink.Filter, error) {
+	all, err := c.handle.FilterList(&netlink.GenericLink{LinkAttrs: netlink.LinkAttrs{Index: link}}, parent)
+	if err != nil {
+		return nil, fmt.Errorf("list filters of interface %d: %w", link, err)
+	}
+	for _, f := range all {
+		f.Attrs().Parent = parent // normalize to the requested handle
+	}
+	return all, nil
+}
+
+// clsact returns the qdisc that provides an interface's ingress and egress hooks.
+func clsact(link int) *netlink.Clsact {
+	return &netlink.Clsact{QdiscAttrs: netlink.QdiscAttrs{
+		LinkIndex: link, Handle: netlink.MakeHandle(0xffff, 0), Parent: netlink.HANDLE_CLSACT,
+	}}
 }
 
 // filterParents returns the parent handles under which a qdisc can have filters.
@@ -70,33 +107,9 @@ func filterParents(q netlink.Qdisc) []uint32 {
 	return []uint32{q.Attrs().Handle}
 }
 
-// describeQdisc returns one line for a qdisc and one for each filter. It omits those of the faults in
-// the given slots, and then reports Mooring's root qdisc as noqueue.
-func describeQdisc(q netlink.Qdisc, filters []netlink.Filter, omitted []int) (out []string) {
+func describeQdisc(q netlink.Qdisc) string {
 	at := q.Attrs()
-	line := fmt.Sprintf("qdisc %s %s parent %s", q.Type(), netlink.HandleStr(at.Handle), netlink.HandleStr(at.Parent))
-	switch {
-	case len(omitted) == 0:
-	case isOurs(q):
-		line = "qdisc noqueue none parent root"
-	case at.Handle == plainHandle || slices.ContainsFunc(omitted, func(place int) bool { return at.Handle == netemOf(place) }):
-		line = ""
-	}
-	for _, f := range filters {
-		b, ok := f.(*netlink.BpfFilter)
-		ours := ok && slices.ContainsFunc(omitted, func(place int) bool {
-			return isSent(b, place) || isOurs(q) && matchesSlot(b.Handle-gateHandle, place)
-		})
-		if !ours {
-			out = append(out, describeFilter(f))
-		} else if b.Name == ownSentName {
-			line = ""
-		}
-	}
-	if line != "" {
-		out = append(out, line)
-	}
-	return out
+	return fmt.Sprintf("qdisc %s %s parent %s", q.Type(), netlink.HandleStr(at.Handle), netlink.HandleStr(at.Parent))
 }
 
 func describeFilter(f netlink.Filter) string {

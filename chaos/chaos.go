@@ -80,6 +80,9 @@ type Kind struct {
 	Needs string
 	// ByController is true if the controller injects the fault instead of the agent.
 	ByController bool
+	// Ends is what the fault ends. graceful is true if the server gets time to shut down.
+	Ends     End `json:"-"`
+	graceful bool
 	// OutsidePods is true if the fault applies only to instances outside pods, so experiments cannot use
 	// it.
 	OutsidePods bool
@@ -146,6 +149,9 @@ type Target struct {
 	// Pages explains why the instance might not detect a corrupted page, or is nil if it would. Only
 	// kinds that can damage data need it.
 	Pages error
+	// Persistence explains why the server might not load its data again after a restart, or is nil if it would. Only
+	// kinds that end a server need it.
+	Persistence error
 	// Command resolves a command that the node's administrator has allowed, and fills in its arguments
 	// and target. Only custom-command needs it.
 	Command func(name string, arguments map[string]string) (change.CommandRun, error)
@@ -212,7 +218,7 @@ func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Cap
 	if spec.Instance != t.Instance.ID {
 		return nil, fmt.Errorf("the fault targets instance %q but was planned for %q", spec.Instance, t.Instance.ID)
 	}
-	if err := RiskOf(k.Name, spec.Params, t.Instance.Engine).Check(t.RequireVerified); err != nil {
+	if err := RiskOn(spec, t).Check(t.RequireVerified); err != nil {
 		return nil, fmt.Errorf("instance %q: %w", t.Instance.ID, err)
 	}
 	c, byHelper := k.capability(caps)

@@ -21,6 +21,7 @@ func containerKill() Kind {
 		Symptom:     LostConnections,
 		Needs:       "process-kill",
 		Ending:      OneShot,
+		Ends:        EndsServer,
 		MaxDuration: MaxDuration,
 		Params:      []Param{riskParam()},
 		plan:        planContainerKill,

@@ -49,7 +49,7 @@ func tableFileRule(p *params, errno syscall.Errno, r change.IORule) build {
 	accepted := p.choice("accept", "none", damage) == damage
 	below, directory := p.path("path"), p.directory("directory")
 	plan := fileRule(p, errno, r)
-	instead := "set path to other files, such as pg_wal or base/pgsql_tmp"
+	instead := "set path to other files, such as base/pgsql_tmp"
 	if r.Descriptors {
 		instead = "use connection-flood to block clients"
 	}
@@ -72,5 +72,5 @@ func holdsTables(in state.Instance, directory, below string) bool {
 		below = filepath.Join(inside, below)
 	}
 	folders := strings.Split(strings.TrimPrefix(below, "."), "/")
-	return slices.Contains(tableFolders, folders[0]) && !slices.Contains(folders, "pgsql_tmp")
+	return slices.Contains(tableFolders, folders[0]) && !slices.Contains(folders, temporaryFolder)
 }

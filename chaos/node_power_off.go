@@ -14,8 +14,10 @@ func nodePowerOff() Kind {
 		Symptom:     LostConnections,
 		Needs:       "node-power-off",
 		Ending:      SelfStarting,
+		Ends:        EndsNode,
 		MaxDuration: MaxDuration,
 		LongerThan:  time.Minute, // the node must be off before the wake-up alarm fires
+		Params:      []Param{riskParam()},
 		plan:        planMachine(change.MachineStop{Off: true}),
 	}
 }

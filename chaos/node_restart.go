@@ -14,10 +14,10 @@ import (
 // node-restart with sync=false requires in addition to its own.
 const RestartWithoutSync = "node-restart-no-sync"
 
-const unflushedDamage = "With sync=false, every pod on the node and the node itself lose their unflushed writes."
+const unflushedDamage = "With sync=false, every pod on the node and the node itself lose their unflushed writes. " + riskDamage
 
 func unflushedParam() Param {
-	return Param{Name: "accept", Help: "damage to allow sync=false, which can permanently damage the files of every pod on the node; otherwise none", Default: "none", Example: damage}
+	return Param{Name: "accept", Help: "damage to allow sync=false, which can permanently damage the files of every pod on the node, and databases that are not verified to recover with their data; otherwise none", Default: "none", Example: damage}
 }
 
 func nodeRestart() Kind {
@@ -29,6 +29,7 @@ func nodeRestart() Kind {
 		Symptom:     LostConnections,
 		Needs:       "node-restart",
 		Ending:      SelfStarting,
+		Ends:        EndsNode,
 		MaxDuration: MaxDuration,
 		Params: []Param{
 			{Name: "sync", Help: "true to sync file systems first, or false to lose unflushed writes; false requires accept=damage and a node that allows " + RestartWithoutSync, Default: "true", Example: "false"},

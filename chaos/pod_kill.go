@@ -15,6 +15,8 @@ func podKill() Kind {
 		Symptom:      LostConnections,
 		Ending:       OneShot,
 		ByController: true,
+		Ends:         EndsPod,
+		graceful:     true,
 		MaxDuration:  MaxDuration,
 		Params: []Param{
 			{Name: "grace", Help: "termination grace period, from 1s to 1h, or as-it-is to use the pod's setting", Default: asItIs, Example: "30s"},

@@ -18,6 +18,7 @@ func processKill() Kind {
 		Symptom:     LostConnections,
 		Needs:       "process-kill",
 		Ending:      OneShot,
+		Ends:        EndsServer,
 		MaxDuration: MaxDuration,
 		Params: []Param{
 			{Name: "signal", Help: "signal to send: KILL, TERM, INT, QUIT, ABRT, SEGV, BUS, FPE, ILL, PIPE, ALRM, XCPU, XFSZ, HUP, USR1 or USR2; the last three make some servers reload settings or reopen logs, and terminate others", Default: "KILL", Example: "TERM"},

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -26,18 +27,26 @@ func TestRisks(t *testing.T) {
 		{"io-error", state.TiKV, map[string]string{"directory": "log"}, unverified},
 		{"disk-full", state.TiKV, nil, unverified},
 		{"freeze", state.TiKV, nil, safe},
-		{"io-error", state.PostgreSQL, nil, safe},
+		{"io-error", state.PostgreSQL, nil, unverified},
+		{"disk-full", state.PostgreSQL, map[string]string{"path": "pg_wal"}, unverified},
+		{"file-denied", state.PostgreSQL, map[string]string{"path": "base/pgsql_tmp/../../pg_wal"}, unverified},
+		{"disk-full", state.PostgreSQL, map[string]string{"path": "base/pgsql_tmp"}, safe},
+		{"disk-fill", state.PostgreSQL, nil, safe},
+		{"node-restart", state.PostgreSQL, nil, safe},
+		{"node-power-off", state.TiKV, nil, unverified},
+		{"node-isolate", state.TiKV, nil, safe},
+		{"pod-kill", state.TiKV, nil, safe},
 		{"io-error", state.OpenGauss, nil, unverified},
 		{"io-error", state.MariaDB, nil, unverified},
 		{"process-kill", state.MariaDB, nil, safe},
-		{"process-kill", state.Redis, nil, unverified},
+		{"process-kill", state.Valkey, nil, unverified},
 		{"container-kill", state.OceanBase, nil, unverified},
 		{"container-kill", state.PgBouncer, nil, safe},
 		{"process-kill", "an engine without a description", nil, unverified},
 	} {
 		risk := RiskOf(c.kind, c.params, c.engine)
-		require.Equal(t, c.want == known, risk.Check(false) != nil, "%+v after an upgrade", c)
-		require.Equal(t, c.want != safe, risk.Check(true) != nil, "%+v in a new installation", c)
+		require.Equal(t, c.want == known, risk.Check(false) != nil, "%+v with verification turned off", c)
+		require.Equal(t, c.want != safe, risk.Check(true) != nil, "%+v", c)
 	}
 }
 
@@ -54,9 +63,9 @@ func TestEveryKindIsClassified(t *testing.T) {
 		"net-delay", "net-loss", "net-duplicate", "net-reorder", "net-corrupt", "net-bandwidth", "net-impair", "net-partition",
 		"net-refuse", "net-reset", "dns-error", "dns-wrong", "dns-delay", "statement-delay", "statement-error", "start-denied",
 		"freeze", "scheduling-delay", "cpu-throttle", "memory-pressure", "disk-throttle", "disk-delay", "process-hang",
-		"cpu-burn", "memory-load", "io-hang", "connection-flood", "port-occupied", "table-lock", "query-burst", "service-stop",
+		"cpu-burn", "memory-load", "io-hang", "connection-flood", "port-occupied", "table-lock", "query-burst",
 		// The node's administrator has allowed each of these.
-		"custom-command", "node-isolate", "node-power-off",
+		"custom-command", "node-isolate",
 	}
 	for _, k := range Kinds() {
 		accepts := slices.ContainsFunc(k.Params, func(p Param) bool { return p.Name == "accept" })
@@ -64,10 +73,22 @@ func TestEveryKindIsClassified(t *testing.T) {
 	}
 	for _, f := range state.Engines() {
 		d := f.Engine.Description()
-		for _, name := range slices.AppendSeq(d.RecoversFrom, maps.Keys(d.DamagingFaults)) {
+		for _, name := range slices.AppendSeq(slices.Concat(d.RecoversFrom, d.RecoversOnTemporaryFiles), maps.Keys(d.DamagingFaults)) {
 			k, err := Find(name)
 			require.NoError(t, err)
 			require.True(t, k.harmful(), "%s lists %s", f.Engine, name)
 		}
 	}
+}
+
+func TestAFaultThatEndsAServerNeedsItsPersistence(t *testing.T) {
+	persistent := Target{Instance: state.Instance{Engine: state.Redis}}
+	volatile := persistent
+	volatile.Persistence = errors.New("it writes no file")
+	for _, kind := range []string{"process-kill", "container-kill", "pod-kill", "service-stop", "node-restart", "node-power-off"} {
+		require.Zero(t, RiskOn(Spec{Kind: kind}, persistent), kind)
+		require.ErrorContains(t, RiskOn(Spec{Kind: kind}, volatile).Check(true), "it writes no file: set accept=damage", kind)
+		require.Zero(t, RiskOn(Spec{Kind: kind, Params: map[string]string{"accept": damage}}, volatile), kind)
+	}
+	require.Zero(t, RiskOn(Spec{Kind: "net-delay"}, volatile))
 }

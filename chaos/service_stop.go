@@ -19,7 +19,10 @@ func serviceStop() Kind {
 		Needs:       "service-stop",
 		OutsidePods: true,
 		Ending:      Guarded,
+		Ends:        EndsServer,
+		graceful:    true,
 		MaxDuration: MaxDuration,
+		Params:      []Param{riskParam()},
 		plan:        planServiceStop,
 	}
 }

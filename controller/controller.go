@@ -354,6 +354,9 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, nodepool.PodsByDestination, nodepool.Destination); err != nil {
 				return err
 			}
+			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, kube.PodsByAddress, kube.AddressesOf); err != nil {
+				return err
+			}
 			indexed = true
 		}
 		return c.source.Register(ctx, cl.GetCache())

@@ -35,6 +35,7 @@ func (c *Controller) registerDiagnosis() {
 		c.r.Queries[t] = service.Handle
 	}
 	c.r.Queries[v1alpha1.QueryRecords] = service.HandleRecords
+	c.r.Queries[v1alpha1.QueryMetrics] = c.answerMetrics
 	pages := web.Reader{Kube: c.r.Kube, Agents: c.fleet, Inventory: c.r.Inventory, Liveness: c.r.Liveness}
 	c.r.Queries[v1alpha1.QueryFleet], c.r.Queries[v1alpha1.QueryPeriod] = pages.Answer, pages.Answer
 	c.r.Queries[v1alpha1.QueryDatabase] = pages.Answer

@@ -47,7 +47,7 @@ func allows(t *testing.T, policy, right, old, now string) bool {
 	}
 	kind := schema.GroupVersionKind{Group: "mooring.dev", Version: "v1alpha1", Kind: "ChaosExperiment"}
 	request, err := admission.NewVersionedAttributes(admission.NewAttributesRecord(read(now), read(old), kind, "shop", "x",
-		kind.GroupVersion().WithResource("chaosexperiments"), "", operation, nil, false, &user.DefaultInfo{Name: "mallory"}), kind, nil)
+		kind.GroupVersion().WithResource("chaosexperiments"), "", operation, nil, false, &user.DefaultInfo{Name: "mallory", Groups: []string{"dev", "all"}}), kind, nil)
 	require.NoError(t, err)
 	may := authorizer.AuthorizerFunc(func(_ context.Context, a authorizer.Attributes) (authorizer.Decision, string, error) {
 		asked := a.GetVerb() + " " + a.GetResource() + "/" + a.GetSubresource()

@@ -14,7 +14,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// chart renders the chart as `helm template` does. Like the base, it has no record-users unless the values ask for it.
+// chart renders the chart as `helm template` does.
 func chart(t *testing.T, namespace string, values map[string]any) ([]object, error) {
 	t.Helper()
 	return chartFor(t, "v1.30.0", namespace, values)
@@ -26,7 +26,6 @@ func chartFor(t *testing.T, kubeVersion, namespace string, values map[string]any
 	capabilities.KubeVersion.Version = kubeVersion
 	c, err := loader.Load("helm/mooring")
 	require.NoError(t, err)
-	c.Values["controller"].(map[string]any)["recordUsers"] = false
 	v, err := chartutil.ToRenderValues(c, values, chartutil.ReleaseOptions{Name: "mooring", Namespace: namespace, IsInstall: true}, capabilities)
 	require.NoError(t, err)
 	rendered, err := engine.Render(c, v)

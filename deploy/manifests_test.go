@@ -248,7 +248,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 			for _, s := range slices.Concat(r.APIGroups, r.Resources, r.Verbs, r.NonResourceURLs) {
 				require.NotContains(t, s, "*", name)
 			}
-			for _, never := range []string{"secrets", "pods/exec", "pods/attach", "nodes/proxy", "serviceaccounts/token"} {
+			for _, never := range []string{"secrets", "pods/exec", "pods/attach", "pods/proxy", "nodes/proxy", "serviceaccounts/token"} {
 				require.NotContains(t, r.Resources, never, name)
 			}
 			if slices.Contains(r.Resources, "nodes") {
@@ -274,7 +274,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 			"instanceresizes.mooring.dev,mooringconfigs.mooring.dev,nodepools.mooring.dev get",
 		"databasepolicies  get,list,watch", "instanceresizes  get,list,watch", "chaosexperiments  get,list,watch", "chaosschedules  get,list,watch", "chaosworkflows  get,list,watch",
 		"mooringconfigs  get,list,watch", "nodepools  get,list,watch", "nodepools/status  patch", "nodes  get,list,watch", "mooringconfigs/status  patch", "databasepolicies/status  patch", "instanceresizes/status  patch", "chaosexperiments/status  patch", "chaosschedules/status  patch", "chaosworkflows/status  patch", "chaosworkflows  patch,create,delete", "chaostemplates  get",
-		"chaosexperiments  patch,create,delete", "chaosexperiments/finalizers  update", "chaosschedules/finalizers  update", "chaosworkflows/finalizers  update", "pods  get,list,watch", "services  get,list", "poddisruptionbudgets  list", "pods/resize  patch", "resourcequotas  list", "limitranges  list", "configmaps  create", "events  create,patch",
+		"chaosexperiments  patch,create,delete", "chaosexperiments/finalizers  update", "chaosschedules/finalizers  update", "chaosworkflows/finalizers  update", "pods  get,list,watch", "services  get,list,watch", "endpointslices  list", "endpoints  list", "poddisruptionbudgets  list", "pods/resize  patch", "resourcequotas  list", "limitranges  list", "configmaps  create", "events  create,patch",
 		"instanceresizes  create,delete", "instanceresizes  patch", "verticalpodautoscalers  list",
 		"statefulsets  get", "databasesizes  get,create,update,delete",
 		"diagnosticqueries  get,watch,delete", "diagnosticqueries/status  patch", "namespaces  get",

@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 )
 
 // overlay renders the base with components, which are named as seen from an overlay, in a
@@ -56,4 +58,29 @@ func TestMonitoringMatchesInHelmAndKustomize(t *testing.T) {
 	require.Equal(t, len(files(t, "monitoring/dashboards", "*.json"))+3, found)
 	require.NotEmpty(t, want["PrometheusRule mooring"].at("spec", "groups"))
 	require.False(t, strings.Contains(read(t, "components/monitoring/rules.yaml"), "{{`"), "the object is not a template")
+}
+
+func TestMonitoringScrapesTheAgentsWithAToken(t *testing.T) {
+	for name, c := range map[string]struct{ kustomization, tlsSetting string }{
+		"with the controller": {"resources: [../base]\ncomponents: [../components/monitoring]\n", "ca"},
+		"agents only": {
+			"resources: [../overlays/agent-only]\ncomponents: [../components/monitoring, ../components/monitoring/agent-only]\n",
+			"insecureSkipVerify",
+		},
+	} {
+		all := own(t, c.kustomization)
+		endpoints := byName(all)["ServiceMonitor mooring-agent"].at("spec", "endpoints").([]any)
+		endpoint := object(endpoints[0].(map[string]any))
+		require.Equal(t, "https", endpoint.text("scheme"), name)
+		require.Contains(t, endpoint.at("tlsConfig"), c.tlsSetting, name)
+		require.NotContains(t, endpoints[1], "bearerTokenSecret", "%s: no token is sent without TLS", name)
+
+		token := find[*corev1.Secret](t, all, "Secret "+endpoint.text("bearerTokenSecret", "name"))
+		binding := find[*rbacv1.ClusterRoleBinding](t, all, "ClusterRoleBinding mooring-metrics")
+		require.Equal(t, binding.Subjects[0].Name, token.Annotations[corev1.ServiceAccountNameKey], name)
+
+		agent := find[*appsv1.DaemonSet](t, all, "DaemonSet mooring-agent").Spec.Template
+		require.Equal(t, "true", agent.Labels["mooring.dev/metrics-tls"], name)
+		require.NotContains(t, strings.Join(agent.Spec.Containers[0].Args, " "), "--metrics-tls-dir", "%s: plain scrapes work", name)
+	}
 }

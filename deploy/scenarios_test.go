@@ -40,6 +40,7 @@ func TestScenariosBecomeExperiments(t *testing.T) {
 				Spec:       template.Experiment("orders"),
 			})
 			require.NoError(t, err)
+			require.NotRegexp(t, `(?m)^ *(accept|acceptRisks|allowWiderOutage):`, string(text), "only the user accepts a risk")
 			_, errs := experiments.judge(t, strings.Replace(string(text), "status: {}\n", "", 1), nil)
 			require.Empty(t, errs)
 		})

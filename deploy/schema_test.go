@@ -205,6 +205,22 @@ func TestSchemaAcceptsValidObjects(t *testing.T) {
 	}
 }
 
+func TestNamesInAnInspectionAreChecked(t *testing.T) {
+	policy := definitions(t)["DatabasePolicy"]
+	for inspection, valid := range map[string]bool{
+		`{expectedSettings: {auto_explain.log_min_duration: "1", maxmemory-policy: noeviction, DateStyle: ISO}}`: true,
+		`{rackLabel: example.com/rack, cityLabel: city}`:                                                         true,
+		`{expectedSettings: {"": "1"}}`:                                                                          false,
+		`{expectedSettings: {"a b'; --": "1"}}`:                                                                  false,
+		`{rackLabel: not a label}`:                                                                               false,
+		`{cityLabel: a/b/c}`:                                                                                     false,
+	} {
+		spec := "{selector: {}, engine: mysql, inspection: " + inspection + "}"
+		_, errs := policy.judge(t, "apiVersion: mooring.dev/v1alpha1\nkind: DatabasePolicy\nmetadata: {name: x}\nspec:\n  "+spec, nil)
+		require.Equal(t, valid, len(errs) == 0, "%s: %v", inspection, errs)
+	}
+}
+
 // A probe that is taken and never made would look like a database that is well.
 func TestProbesAreForTheEnginesThatAgentsProbe(t *testing.T) {
 	policy := definitions(t)["DatabasePolicy"]

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -26,39 +27,26 @@ func (l lookups) GetClientFor(version, kind string) (dynamic.NamespaceableResour
 	return l.Resource(resource), true, nil
 }
 
-func TestOnlyANewReleaseTurnsTLSTextOn(t *testing.T) {
-	requireOnlyInNewReleases(t, "--tls-text-by-default", func(value any) map[string]any {
-		return map[string]any{"agent": map[string]any{"tlsText": value}}
-	}, "agent.yaml")
-}
-
-func TestOnlyANewReleaseRequiresVerifiedFaults(t *testing.T) {
-	requireOnlyInNewReleases(t, "--require-verified", func(value any) map[string]any {
-		return map[string]any{"requireVerified": value}
-	}, "agent.yaml", "controller.yaml")
-	all, err := chart(t, "mooring-system", map[string]any{"requireVerified": true})
-	require.NoError(t, err)
-	requireSameObjects(t, overlay(t, "../components/require-verified"), all)
-}
-
-func requireOnlyInNewReleases(t *testing.T, flag string, valuesFor func(any) map[string]any, templates ...string) {
+func TestAnUpgradeKeepsTheSettingOfTLSText(t *testing.T) {
 	const (
-		cluster = "{apiVersion: v1, kind: Namespace, metadata: {name: kube-system}}"
-		agent   = `{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: mooring-agent, namespace: m},
+		on, byPolicy, never = "--tls-text-by-default", "--tls-text-by-default=false", "--tls-text=false"
+		agent               = `{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: mooring-agent, namespace: m},
 			spec: {template: {spec: {containers: [{name: sidecar}, {args: [%s]}]}}}}`
 	)
-	with, without := fmt.Sprintf(agent, flag), fmt.Sprintf(agent, "--log-json")
+	with := func(args ...string) []string { return []string{fmt.Sprintf(agent, strings.Join(args, ", "))} }
 	for name, c := range map[string]struct {
-		live          []string
-		value         any
-		install, want bool
+		live  []string
+		value any
+		want  []string
 	}{
-		"install":             {[]string{cluster}, "auto", true, true},
-		"template":            {nil, "auto", true, false},
-		"upgrade while off":   {[]string{cluster, without}, "auto", false, false},
-		"upgrade, old values": {[]string{cluster, without}, nil, false, false},
-		"upgrade while on":    {[]string{cluster, with}, "auto", false, true},
-		"turned off":          {[]string{cluster, with}, false, false, false},
+		"install or template": {nil, "auto", []string{on}},
+		"upgrade while off":   {with("--log-json"), "auto", []string{on, byPolicy}},
+		"upgrade, old values": {with("--log-json"), nil, []string{on, byPolicy}},
+		"second upgrade":      {with(on, byPolicy), "auto", []string{on, byPolicy}},
+		"upgrade while on":    {with(on), "auto", []string{on}},
+		"turned on":           {with(on, byPolicy), true, []string{on}},
+		"turned off":          {with(on), false, []string{on, never}},
+		"stays off":           {with(on, never), "auto", []string{on, never}},
 	} {
 		var live []runtime.Object
 		for _, text := range c.live {
@@ -68,21 +56,13 @@ func requireOnlyInNewReleases(t *testing.T, flag string, valuesFor func(any) map
 		}
 		loaded, err := loader.Load("helm/mooring")
 		require.NoError(t, err)
-		set := valuesFor(c.value)
-		set["tls"] = map[string]any{"mode": "certManager"}
-		values, err := chartutil.ToRenderValues(loaded, set, chartutil.ReleaseOptions{Namespace: "m", IsInstall: c.install}, nil)
+		set := map[string]any{"agent": map[string]any{"tlsText": c.value}, "tls": map[string]any{"mode": "certManager"}}
+		values, err := chartutil.ToRenderValues(loaded, set, chartutil.ReleaseOptions{Namespace: "m"}, nil)
 		require.NoError(t, err)
 		provider := lookups{fake.NewSimpleDynamicClient(runtime.NewScheme(), live...)}
 		rendered, err := engine.RenderWithClientProvider(loaded, values, provider)
 		require.NoError(t, err)
-		for _, template := range templates {
-			require.Equal(t, c.want, strings.Contains(rendered["mooring/templates/"+template], flag), name)
-		}
+		flags := regexp.MustCompile(`--tls-text\S*`).FindAllString(rendered["mooring/templates/agent.yaml"], -1)
+		require.Equal(t, c.want, flags, name)
 	}
-}
-
-func TestTheChartAndTheComponentTurnTLSTextOnAlike(t *testing.T) {
-	all, err := chart(t, "mooring-system", map[string]any{"agent": map[string]any{"tlsText": true}})
-	require.NoError(t, err)
-	requireSameObjects(t, overlay(t, "../components/tls-text"), all)
 }

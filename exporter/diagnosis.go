@@ -3,6 +3,7 @@ package exporter
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/state"
@@ -26,7 +27,7 @@ func diagnosis() family {
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
 				d := cmp.Or(in.Diagnosis, &state.Diagnosis{})
-				if v := d.Verdict; v.Value != "" {
+				if v := alertedVerdict(d); v.Value != "" {
 					s.set(verdict, 1, labelValues(&in.Instance, v.Value, v.Basis)...)
 				}
 				for _, kind := range d.Silenced {
@@ -38,6 +39,15 @@ func diagnosis() family {
 			}
 		},
 	}
+}
+
+// alertedVerdict is a problem for as long as a finding's metric is 1, so that alerts on it do not flap either.
+func alertedVerdict(d *state.Diagnosis) state.Verdict {
+	alerts := slices.ContainsFunc(d.Findings, func(f state.Finding) bool { return f.Until.IsZero() })
+	if alerts && d.Verdict.Value != "" && d.Verdict.Value != state.VerdictProblem {
+		return state.Verdict{Value: state.VerdictProblem, Basis: "finding"}
+	}
+	return d.Verdict
 }
 
 // alerting exports the settings of policies that the alerts use.

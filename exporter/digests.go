@@ -31,7 +31,7 @@ func digests() family {
 		rows = counter("db_query_digest_rows_total",
 			"Rows returned or affected, by digest, if the protocol reports them.", labels...)
 		info = gauge("db_query_digest_info",
-			"Always 1. The digest's text without literals, shortened to 256 bytes. Empty if the policy hides texts. Absent for other, unsampled, tls, none and batch.",
+			"Always 1. The digest's text without literals, shortened to 256 bytes. Empty without a token, or if the policy hides texts. Absent for other, unsampled, tls, none and batch.",
 			instanceLabels("db_system_name", "digest", "db_operation_name", "query")...)
 		slow = counter("db_slow_queries_total",
 			"Statements that took at least the instance's slow threshold.", instanceLabels("db_system_name")...)

@@ -98,6 +98,8 @@ type Exporter struct {
 	compact  *compactor // nil for the full set
 	digests  digestSelector
 
+	textsAllowed func(*http.Request) bool
+
 	mu      sync.Mutex
 	failing map[string]bool // by family; guarded by mu
 }
@@ -114,6 +116,8 @@ func New(src Source, classicBounds []time.Duration, opts ...Option) *Exporter {
 		now:      time.Now,
 		log:      slog.New(slog.DiscardHandler),
 		failing:  make(map[string]bool),
+
+		textsAllowed: func(*http.Request) bool { return false },
 	}
 	for _, opt := range opts {
 		opt(e)
@@ -151,7 +155,7 @@ func (e *Exporter) Handler() http.Handler {
 		}
 	})
 	for _, f := range e.families {
-		mux.Handle("GET /metrics/"+f.name, e.serve(familyGatherer{e, f}))
+		mux.Handle("GET /metrics/"+f.name, e.serveByCaller(familyGatherer{e, f}))
 	}
 	mux.Handle("GET /healthz", health(e.Live))
 	mux.Handle("GET /readyz", health(e.Ready))
@@ -159,7 +163,7 @@ func (e *Exporter) Handler() http.Handler {
 }
 
 // metrics returns the handler for one kind of format.
-func (e *Exporter) metrics(native bool) http.Handler { return e.serve(gatherer{e, native}) }
+func (e *Exporter) metrics(native bool) http.Handler { return e.serveByCaller(gatherer{e, native}) }
 
 func (e *Exporter) serve(g prometheus.Gatherer) http.Handler {
 	return compressed(promhttp.HandlerFor(g, promhttp.HandlerOpts{

@@ -7,7 +7,7 @@ func sessions() family {
 	var (
 		load = counter("db_server_session_load_seconds_total",
 			"Sampled statement time by user, database, application or client. Each dimension has up to 20 names, and the rest "+
-				"counts as other. Requires sessions.loadMetrics.", instanceLabels("dimension", "name")...)
+				"counts as other, as do all names without a token. Requires sessions.loadMetrics.", instanceLabels("dimension", "name")...)
 		access = counter("db_server_unexpected_access_total",
 			"Unexpected access by kind: login, drop (also TRUNCATE) or privilege. Requires sessions.expected.",
 			instanceLabels("kind")...)

@@ -15,7 +15,9 @@ func bounds() []time.Duration {
 	return []time.Duration{100 * time.Microsecond, time.Millisecond, 10 * time.Millisecond, time.Second}
 }
 
-func fixed() *Exporter { return New(hold(snapshot()), bounds(), WithClock(clock), WithProtocol(2)) }
+func fixed() *Exporter {
+	return New(hold(snapshot()), bounds(), WithClock(clock), WithProtocol(2), WithTexts(everyone))
+}
 
 // snapshot returns a new copy of a snapshot in which every metric occurs.
 func snapshot() *state.Snapshot {

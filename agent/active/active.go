@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -92,6 +93,9 @@ type Dial func(ctx context.Context, t Target) (net.Conn, error)
 // Prober probes targets. Set and Results may be called from any goroutine and
 // do not block; nothing is probed before Run.
 type Prober struct {
+	// Budgets limits the statistics that the prober reads, together with the optional work of those who borrow its logins.
+	Budgets budget.Ledger
+
 	secrets Secrets
 	dial    Dial
 	engines map[state.Engine]engine

@@ -111,7 +111,9 @@ func (w *worker) greet(ctx context.Context, e engine) error {
 	t := w.withEncryption(w.target)
 	t.Spec.SocketUser = "" // this probe needs no specific user
 	err := w.exchange(ctx, t, e.greet)
-	if err == nil || !e.implicitTLS || !w.overTCP || !w.suggestsOtherEncryption(asFailure(err), t) {
+	overTCP := w.overTCP
+	mayEncrypt := overTCP || t.Engine.Wire() == state.WireMongoDB // MongoDB requires TLS on its unix socket too
+	if err == nil || !e.implicitTLS || !mayEncrypt || !w.suggestsOtherEncryption(asFailure(err), t) {
 		return err
 	}
 	other := t
@@ -119,7 +121,7 @@ func (w *worker) greet(ctx context.Context, e engine) error {
 	otherErr := w.exchange(ctx, other, e.greet)
 	switch {
 	case otherErr != nil && (!other.Encrypt || asFailure(otherErr) != errNeedsClient):
-		w.overTCP = true // the first attempt decides about the port
+		w.overTCP = overTCP // the first attempt decides about the port
 		return err
 	case t.Spec.TLS == state.TLSVerifyCA:
 		return errPlainServer

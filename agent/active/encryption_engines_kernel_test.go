@@ -32,11 +32,11 @@ func TestMongoDBProbeUsesTLSIfTheServerRequiresIt(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, append(certificate, key...), 0o600))
 	for message, args := range map[string][]string{
 		"auth: ":                        {"--tlsAllowConnectionsWithoutCertificates"}, // it has no accounts
-		"requires a client certificate": nil,
+		"requires a client certificate": {"--nounixsocket"},
 	} {
 		s, err := dbserver.StartMongoDB(t.Context(), "8", dbserver.Options{
 			Dir: t.TempDir(), Address: "127.0.0.1", Port: int(kerneltest.Port(t)),
-			Args: append(args, "--nounixsocket", "--tlsMode=requireTLS", "--tlsCertificateKeyFile", file, "--tlsCAFile", file),
+			Args: append(args, "--tlsMode=requireTLS", "--tlsCertificateKeyFile", file, "--tlsCAFile", file),
 		})
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, s.Stop()) })

@@ -149,6 +149,9 @@ func (f *Failure) Error() string { return f.Reason + ": " + f.Detail }
 // errReplyTooLong is returned when a reply exceeds the size limit.
 var errReplyTooLong = errors.New("reply too long")
 
+// ErrReplyTooLarge is the failure of such a request. Its connection cannot be used again.
+var ErrReplyTooLarge = &Failure{Reason: ReasonProtocol, Detail: fmt.Sprintf("the reply exceeds %d bytes", maxReply)}
+
 // transportFailure classifies a connection-level error.
 func transportFailure(err error) *Failure {
 	var timedOut net.Error
@@ -156,7 +159,7 @@ func transportFailure(err error) *Failure {
 	case errors.Is(err, errNeedsClient):
 		return errNeedsClient
 	case errors.Is(err, errReplyTooLong):
-		return &Failure{Reason: ReasonProtocol, Detail: fmt.Sprintf("the reply exceeds %d bytes", maxReply)}
+		return ErrReplyTooLarge
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &timedOut) && timedOut.Timeout():
 		return &Failure{Reason: ReasonTimeout, Detail: "no response within 2s"}
 	case errors.Is(err, syscall.ECONNREFUSED):

@@ -32,6 +32,8 @@ type inspection struct {
 	graph                 *waits.Graph
 	waitsDue, countersDue time.Time
 	suppliesDue           time.Time
+	durabilityDue         time.Time
+	positions             positionLog
 	// reported is the server's last answer, and totals the sum of its increases.
 	reported, totals counters
 	// watched is by the statement's text.
@@ -81,6 +83,9 @@ func (w *worker) inspect(ctx context.Context) {
 	w.inspection.forgetStatements()
 	x, texts := w.inspection, slices.Sorted(maps.Keys(w.inspection.watched))
 	w.mu.Unlock()
+	if s, ok := w.session.(durabilityReader); ok && w.fails == 0 && w.result().Role != "" && time.Now().After(x.durabilityDue) {
+		w.runOptional(ctx, func() error { return w.updateDurability(s) })
+	}
 	if s, ok := w.session.(waitsReader); ok && x.waitsWanted && time.Now().After(x.waitsDue) {
 		w.runOptional(ctx, func() error { return w.updateWaits(s) })
 	}

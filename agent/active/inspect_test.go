@@ -77,7 +77,7 @@ func TestOptionalQueries(t *testing.T) {
 }
 
 func TestServerTextsAreUntrusted(t *testing.T) {
-	require.Empty(t, normalized(sqltext.PostgreSQL, "ALTER ROLE a PASSWORD 'secret'"))
+	require.Equal(t, "alter role a password ?", normalized(sqltext.PostgreSQL, "ALTER ROLE a PASSWORD 'secret'"))
 	require.Equal(t, "select ? …", normalized(sqltext.MySQL, "SELECT '"+strings.Repeat("secret ", 60)))
 	row := map[string]string{"id": "1; DROP TABLE t", "pid": "1); DROP TABLE t", "datname": "d", "user": "\xff"}
 	require.Empty(t, postgresNode(row).EndCommand+mysqlNode(row).EndCommand)

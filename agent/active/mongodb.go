@@ -69,6 +69,8 @@ func loginMongoDB(conn net.Conn, t Target, l *Login) (session, error) {
 type mongodb struct {
 	conn net.Conn
 	last uint32
+	// noDefaultConcern is true once the server has declined to report it, as a member of a shard does.
+	noDefaultConcern bool
 }
 
 // mongoMessage is the OP_MSG opcode of MongoDB 3.6 and later (src/mongo/rpc/op_msg.h). mongoHeaderSize is the

@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
 )
 
 // MaxLoan is the maximum number of bytes that Send writes. It fits in a pipe's buffer, so Send does not
@@ -232,6 +234,9 @@ func open(ctx context.Context, dial Dial, t Target, begin func(*limitedConn) (qu
 func (s *Session) Ask(words ...string) ([][]string, error) {
 	s.conn.allow(maxReply)
 	rows, err := s.execute(words...)
+	if err != nil && s.conn.left.Load() <= 0 { // a driver can hide the cause
+		return nil, ErrReplyTooLarge
+	}
 	if err != nil {
 		return nil, asFailure(err)
 	}
@@ -265,6 +270,9 @@ func (s *postgres) execute(words ...string) ([][]string, error) {
 		args = append(args, []byte(a))
 	}
 	r := s.pg.ExecParams(context.Background(), words[0], args, nil, nil, nil).Read()
+	if _, tooLarge := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](r.Err); tooLarge {
+		return nil, ErrReplyTooLarge
+	}
 	if r.Err != nil {
 		return nil, postgresFailure(r.Err, !s.pg.IsClosed())
 	}

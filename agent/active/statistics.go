@@ -18,6 +18,8 @@ const (
 	// After a slow answer, the pause is statisticsFactor times its duration.
 	statisticsPause  = 10 * time.Second
 	statisticsFactor = 50
+	// statisticsTime is the estimate of the server's time for a reading.
+	statisticsTime = 50 * time.Millisecond
 	// recentReadings is how many increases are summed.
 	recentReadings = 12
 )
@@ -86,6 +88,12 @@ type statistics struct {
 	entries map[string]counted
 	// truncated is true if a statement without an entry may still have been counted.
 	truncated bool
+	// sampled is true if a statement has an entry only once a session was seen with it.
+	sampled bool
+	// known has the names of the statements in earlier readings, by the keys of entries. It is an input.
+	known map[string]string
+	// paused is the time between the requests of the reading.
+	paused time.Duration
 	// averages is true if the amounts other than calls are rounded averages per call, which cannot be subtracted.
 	averages bool
 	// unavailable says why there are no entries for statements, and how to enable them.
@@ -100,8 +108,10 @@ func (s *statistics) add(of scope, name string, row map[string]string) {
 			a[column] = float64(n)
 		}
 	}
-	s.entries[fmt.Sprint(of, "/", row["id"])] = counted{of, name, a}
+	s.entries[entryKey(of, row["id"])] = counted{of, name, a}
 }
+
+func entryKey(of scope, id string) string { return fmt.Sprint(of, "/", id) }
 
 type statisticsReader interface {
 	readStatistics(into *statistics, texts []string) error
@@ -134,7 +144,7 @@ func (w *watched) observe(now statistics) {
 	x := increase{length: now.time.Sub(w.last.time)}
 	for id, e := range now.entries {
 		before, known := w.last.entries[id]
-		known = known || e.scope == ofStatement && !w.last.truncated && w.last.unavailable == ""
+		known = known || e.scope == ofStatement && !w.last.truncated && !w.last.sampled && w.last.unavailable == ""
 		if now.averages {
 			e.amounts, before.amounts = e.amounts.times(e.amounts["calls"]), e.amounts.times(before.amounts["calls"])
 		}
@@ -165,6 +175,9 @@ func (w *watched) evidence() (lines []string, measured bool) {
 	length, calls := sum.length.Round(time.Second), sum.of[ofStatement]["calls"]
 	if calls > 0 {
 		lines = append(lines, fmt.Sprintf("per call, for %.0f calls in %v: %s", calls, length, sum.of[ofStatement].describe(calls)))
+	} else if w.last.sampled && len(w.last.statements()) == 0 && w.last.unavailable == "" {
+		lines = append(lines, "unknown for this statement: no session was seen with its complete text and a query_id "+
+			"(see track_activity_query_size and compute_query_id)")
 	} else if w.last.truncated && w.last.unavailable == "" {
 		lines = append(lines, fmt.Sprintf("unknown for this statement: only %d of the server's similar statements are read", maxEntries))
 	} else {
@@ -218,9 +231,38 @@ func (x *inspection) forgetStatements() {
 	maps.DeleteFunc(x.watched, func(_ string, w *watched) bool { return time.Since(w.requested) > watchTimeout })
 }
 
+func (w *worker) knownStatements() map[string]string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	known := map[string]string{}
+	for _, x := range w.inspection.watched {
+		maps.Copy(known, x.last.statements())
+	}
+	return known
+}
+
+// statements returns the names of the statements, by the keys of their entries.
+func (s statistics) statements() map[string]string {
+	names := map[string]string{}
+	for key, e := range s.entries {
+		if e.scope == ofStatement {
+			names[key] = e.name
+		}
+	}
+	return names
+}
+
 func (w *worker) updateStatistics(s statisticsReader, texts []string) error {
-	now := statistics{time: time.Now(), entries: map[string]counted{}}
-	err := s.readStatistics(&now, texts)
+	now := statistics{time: time.Now(), entries: map[string]counted{}, known: w.knownStatements()}
+	var err error
+	allowance := w.prober.Budgets.Of(w.target.ID)
+	if declined := allowance.Afford(statisticsTime); declined != nil {
+		now.unavailable = declined.Error()
+	} else {
+		err = s.readStatistics(&now, texts)
+		allowance.Spend(time.Since(now.time) - now.paused)
+	}
+
 	pause := min(max(statisticsPause, statisticsFactor*time.Since(now.time)), 2*watchTimeout)
 	if err != nil {
 		now.unavailable, pause = "they cannot be read: "+asFailure(err).Error(), max(pause, watchTimeout)

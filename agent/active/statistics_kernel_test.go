@@ -23,7 +23,7 @@ func expectStatistics(t *testing.T, e state.Engine, server *dbserver.Server, tex
 	defer logout()
 	var w watched
 	read := func(t require.TestingT) string {
-		now := statistics{time: time.Now(), entries: map[string]counted{}}
+		now := statistics{time: time.Now(), entries: map[string]counted{}, known: w.last.statements()}
 		require.NoError(t, s.(statisticsReader).readStatistics(&now, []string{text}))
 		require.NotContains(t, fmt.Sprint(now), "secret")
 		w.observe(now.selectFor(text))
@@ -36,12 +36,20 @@ func expectStatistics(t *testing.T, e state.Engine, server *dbserver.Server, tex
 }
 
 func (l lockLab) expectStatistics(t *testing.T, statement, want string) {
-	d := sqltext.MySQL
-	if l.engine == state.PostgreSQL {
-		d = sqltext.PostgreSQL
+	if l.engine != state.PostgreSQL {
+		text := string(sqltext.AppendShortened(nil, sqltext.MySQL, []byte(statement), 200))
+		expectStatistics(t, l.engine, l.Server, text, want, func() { query(t, l.Server, statement+";"+statement) })
+		return
 	}
-	text := string(sqltext.AppendShortened(nil, d, []byte(statement), 200))
-	expectStatistics(t, l.engine, l.Server, text, want, func() { query(t, l.Server, statement+";"+statement) })
+
+	// The first reading finds the statement in the session. The later ones must remember it.
+	_, exec := l.connect(t)
+	require.NoError(t, exec(statement))
+	text := string(sqltext.AppendShortened(nil, sqltext.PostgreSQL, []byte(statement), 200))
+	expectStatistics(t, l.engine, l.Server, text, want, func() {
+		require.NoError(t, exec("SELECT"))
+		query(t, l.Server, statement+";"+statement)
+	})
 }
 
 const fullScan = "SELECT count(*) FROM shop.big WHERE v = 'secret'"
@@ -62,8 +70,12 @@ func (l lockLab) expectMatches(t *testing.T, more ...string) {
 func (l lockLab) statisticsOfPostgres(t *testing.T) {
 	query(t, l.Server, "CREATE SCHEMA shop; ALTER ROLE postgres SET work_mem = '64kB';"+
 		"CREATE TABLE shop.big AS SELECT id, md5(id::text) v FROM generate_series(1, 10000) id")
-	l.expectStatistics(t, fullScan, "unknown for this statement: add pg_stat_statements.*\n.*2 scans without an index, 20000 rows")
+	const count = "select count(*) from shop.big where v = ?"
+	scanTwice := func() { query(t, l.Server, fullScan+";"+fullScan) }
+	expectStatistics(t, l.engine, l.Server, count,
+		"unknown for this statement: add pg_stat_statements.*\n.*2 scans without an index, 20000 rows", scanTwice)
 	query(t, l.Server, `CREATE SCHEMA "Ext"; CREATE EXTENSION pg_stat_statements SCHEMA "Ext"; GRANT USAGE ON SCHEMA "Ext" TO mooring`)
+	expectStatistics(t, l.engine, l.Server, count, "unknown for this statement: no session was seen", scanTwice)
 	l.expectStatistics(t, fullScan, `for 2 calls .*: 84 logical reads.* 0 bytes of temporary files`)
 	l.expectStatistics(t, "SELECT v FROM shop.big ORDER BY v OFFSET 9999", `for 2 calls .* [\d.]+[KM]i of temporary files`)
 	l.expectMatches(t, `SELECT now() - interval '1 day', "v"::varchar(5) FROM shop.big WHERE id = ANY (ARRAY[1, 2])`)

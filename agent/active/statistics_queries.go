@@ -1,8 +1,6 @@
 package active
 
 import (
-	"fmt"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -23,51 +21,6 @@ func (s *statistics) addStatements(d sqltext.Dialect, rows []map[string]string) 
 		}
 		s.add(ofStatement, name, row)
 	}
-}
-
-const (
-	// The setting exists only if the library is loaded.
-	postgresTotals = `/* mooring */ SELECT sum(blks_hit + blks_read) AS blocks, sum(temp_bytes) AS temp_bytes,
-pg_has_role('pg_read_all_stats', 'usage') AS allowed, (SELECT extnamespace::regnamespace FROM pg_extension
-WHERE extname = 'pg_stat_statements' AND current_setting('pg_stat_statements.max', true) IS NOT NULL) AS schema
-FROM pg_stat_database`
-	postgresTables = `/* mooring */ SELECT relid AS id, relname, seq_scan AS scans, seq_tup_read AS scanned,
-coalesce(idx_scan, 0) AS index_scans FROM pg_stat_user_tables
-WHERE relname = ANY (string_to_array($1, ',')::name[]) ORDER BY seq_tup_read DESC LIMIT 100`
-	postgresStatements = `/* mooring */ SELECT concat_ws('/', userid, dbid, queryid) AS id, min(left(query, %d)) AS text,
-sum(calls) AS calls, sum(rows) AS returned,
-sum(shared_blks_hit + shared_blks_read + local_blks_hit + local_blks_read) AS blocks,
-sum(temp_blks_written) * current_setting('block_size')::int AS temp_bytes
-FROM %s.pg_stat_statements WHERE query ~* $1 GROUP BY id ORDER BY blocks DESC LIMIT %d`
-)
-
-func (s *postgres) readStatistics(into *statistics, texts []string) error {
-	totals, err := s.query(postgresTotals)
-	if len(totals) == 0 {
-		return err
-	}
-	into.add(ofServer, "", totals[0])
-	var tables []string
-	for _, text := range texts {
-		tables = append(tables, sqltext.Tables(text)...)
-	}
-	rows, err := s.query(postgresTables, []byte(strings.Join(tables, ",")))
-	for _, row := range rows {
-		into.add(ofTable, row["relname"], row)
-	}
-	switch schema := totals[0]["schema"]; { // the server has quoted it
-	case err != nil:
-	case schema == "":
-		into.unavailable = "add pg_stat_statements to shared_preload_libraries, and create the extension in the probe's database"
-	case totals[0]["allowed"] != "t":
-		into.unavailable = "grant pg_read_all_stats to the probe's account"
-	case time.Since(into.time) > timeout: // one more slow query would make the server appear to hang
-		into.unavailable = "the server answers too slowly"
-	default:
-		rows, err = s.query(fmt.Sprintf(postgresStatements, maxEntryText, schema, maxEntries), []byte(textmatch.SearchPattern(texts)))
-		into.addStatements(sqltext.PostgreSQL, rows)
-	}
-	return err
 }
 
 const (

@@ -6,6 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/waits"
 	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -24,13 +25,25 @@ const (
 	notePrepared  = "a blocker without an ID is a prepared transaction or a background task: see "
 )
 
-// normalized returns a statement from a server's view without its literals. The server may have truncated it.
+// normalized returns a statement from a server's view without its literals. The server may have truncated it, and a
+// view does not show whether the server has accepted it.
 func normalized(d sqltext.Dialect, statement string) string {
-	if sqltext.Sensitive(d, []byte(statement)) {
+	defer panics.Recover(nil)
+
+	raw := []byte(statement)
+	truncated := utf8.RuneCountInString(statement) >= maxStatement
+	if sqltext.Privileges(d, raw) {
+		_, raw = sqltext.Accounts(d, raw)
+	} else if sqltext.Sensitive(d, raw) {
 		return ""
 	}
-	text := string(sqltext.AppendNormalized(nil, d, []byte(statement), 2*maxStatement))
-	if utf8.RuneCountInString(statement) >= maxStatement && !strings.HasSuffix(text, "…") {
+
+	text := string(sqltext.AppendNormalized(nil, d, raw, 2*maxStatement))
+	if !truncated && sqltext.Unterminated(d|sqltext.Complete, raw) {
+		return sqltext.Outline(d, text)
+	}
+	text = sqltext.Guarded(d, text)
+	if truncated && !strings.HasSuffix(text, "…") {
 		text += " …"
 	}
 	return text

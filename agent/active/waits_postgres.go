@@ -88,6 +88,9 @@ func postgresNode(row map[string]string) waits.Node {
 		Application: row["application"], Age: ageOf(row["age"]), TransactionAge: ageOf(row["transaction_age"]),
 		Text: normalized(sqltext.PostgreSQL, row["query"]), Wait: row["wait"],
 	}
+	if row["state"] == "idle in transaction (aborted)" { // its last statement has failed
+		s.Text = sqltext.Outline(sqltext.PostgreSQL, s.Text)
+	}
 	if row["client_port"] == "-1" {
 		s.Client = state.ClientLocal
 	} else if row["host"] != "" {

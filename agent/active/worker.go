@@ -424,6 +424,9 @@ func (w *worker) answered(c *call) {
 		hung := fmt.Sprintf("%d consecutive heartbeats timed out: the next one is sent after %v", w.hungWrites, hangWait(w.hungWrites))
 		a.Note = strings.TrimPrefix(a.Note+"; "+hung, "; ")
 	}
+	if a.Role != r.role {
+		w.forgetDurability()
+	}
 	a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating = r.role, r.readOnly, r.lag, r.lagBytes, r.replicating
 	a.MultiPrimary, a.Replication = r.multiPrimary, sanitized(r.replication)
 	a.Copy, a.Votes, a.Voters = w.copyOf(r), r.votes, r.voters
@@ -499,6 +502,7 @@ func (w *worker) clearStatus() {
 	a.Up, a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating, a.HeartbeatAge, a.HeartbeatPeriod, a.Note = nil, "", nil, nil, nil, nil, nil, 0, ""
 	a.MultiPrimary, a.Counters, a.AwaitedStandby = false, nil, ""
 	new(inventory).copyTo(a)
+	w.forgetDurability()
 	a.Replication, a.Copy, a.Votes, a.Voters = nil, "", nil, 0
 }
 

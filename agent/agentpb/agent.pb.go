@@ -42,6 +42,7 @@ const (
 	Rejection_SERVER_BUSY     Rejection_Reason = 4
 	Rejection_WOULD_EVICT     Rejection_Reason = 5
 	Rejection_UNSUPPORTED     Rejection_Reason = 6
+	Rejection_UNKNOWN_CACHE   Rejection_Reason = 7
 )
 
 // Enum value maps for Rejection_Reason.
@@ -54,6 +55,7 @@ var (
 		4: "SERVER_BUSY",
 		5: "WOULD_EVICT",
 		6: "UNSUPPORTED",
+		7: "UNKNOWN_CACHE",
 	}
 	Rejection_Reason_value = map[string]int32{
 		"UNSPECIFIED":     0,
@@ -63,6 +65,7 @@ var (
 		"SERVER_BUSY":     4,
 		"WOULD_EVICT":     5,
 		"UNSUPPORTED":     6,
+		"UNKNOWN_CACHE":   7,
 	}
 )
 
@@ -90,7 +93,7 @@ func (x Rejection_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Rejection_Reason.Descriptor instead.
 func (Rejection_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{24, 0}
+	return file_agent_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type ApplyRequest struct {
@@ -134,8 +137,10 @@ type ApplyRequest struct {
 	GivesBack bool `protobuf:"varint,31,opt,name=gives_back,json=givesBack,proto3" json:"gives_back,omitempty"`
 	// With size or start_size, the agent writes and keeps the limits even if the kubelet could resize the pod.
 	BypassKubelet bool `protobuf:"varint,36,opt,name=bypass_kubelet,json=bypassKubelet,proto3" json:"bypass_kubelet,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// With size or fit, allows less memory although the server's full cache is not known to fit.
+	AcceptUnknownCache bool `protobuf:"varint,37,opt,name=accept_unknown_cache,json=acceptUnknownCache,proto3" json:"accept_unknown_cache,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ApplyRequest) Reset() {
@@ -342,6 +347,13 @@ func (x *ApplyRequest) GetBypassKubelet() bool {
 	return false
 }
 
+func (x *ApplyRequest) GetAcceptUnknownCache() bool {
+	if x != nil {
+		return x.AcceptUnknownCache
+	}
+	return false
+}
+
 type isApplyRequest_Desired interface {
 	isApplyRequest_Desired()
 }
@@ -429,7 +441,12 @@ type Policy struct {
 	// isolation is absent unless the node's pool has isolation settings.
 	Isolation *IsolationRules `protobuf:"bytes,4,opt,name=isolation,proto3" json:"isolation,omitempty"`
 	// gateways lists the pods of gateways that have a policy, or whose databases have one.
-	Gateways      []*GatewayTexts `protobuf:"bytes,170,rep,name=gateways,proto3" json:"gateways,omitempty"`
+	Gateways []*GatewayTexts `protobuf:"bytes,170,rep,name=gateways,proto3" json:"gateways,omitempty"`
+	// conflicts lists the pods that are not declared because the policies that select them are invalid or overlap.
+	Conflicts []*PodPolicies `protobuf:"bytes,220,rep,name=conflicts,proto3" json:"conflicts,omitempty"`
+	// unmatched_pods has the UIDs of the pods that no policy selects, and also "namespace/name" for a static pod. The
+	// digest does not cover it. The agent hides the texts of a pod that no list has.
+	UnmatchedPods []string `protobuf:"bytes,221,rep,name=unmatched_pods,json=unmatchedPods,proto3" json:"unmatched_pods,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -499,6 +516,171 @@ func (x *Policy) GetGateways() []*GatewayTexts {
 	return nil
 }
 
+func (x *Policy) GetConflicts() []*PodPolicies {
+	if x != nil {
+		return x.Conflicts
+	}
+	return nil
+}
+
+func (x *Policy) GetUnmatchedPods() []string {
+	if x != nil {
+		return x.UnmatchedPods
+	}
+	return nil
+}
+
+// PodPolicies has the settings of several policies, of which the agent applies the strictest.
+type PodPolicies struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PodUid        string                 `protobuf:"bytes,1,opt,name=pod_uid,json=podUid,proto3" json:"pod_uid,omitempty"`
+	Statements    []*StatementsPolicy    `protobuf:"bytes,2,rep,name=statements,proto3" json:"statements,omitempty"`
+	Sessions      []*SessionsPolicy      `protobuf:"bytes,3,rep,name=sessions,proto3" json:"sessions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodPolicies) Reset() {
+	*x = PodPolicies{}
+	mi := &file_agent_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodPolicies) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodPolicies) ProtoMessage() {}
+
+func (x *PodPolicies) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodPolicies.ProtoReflect.Descriptor instead.
+func (*PodPolicies) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PodPolicies) GetPodUid() string {
+	if x != nil {
+		return x.PodUid
+	}
+	return ""
+}
+
+func (x *PodPolicies) GetStatements() []*StatementsPolicy {
+	if x != nil {
+		return x.Statements
+	}
+	return nil
+}
+
+func (x *PodPolicies) GetSessions() []*SessionsPolicy {
+	if x != nil {
+		return x.Sessions
+	}
+	return nil
+}
+
+type MetricsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// prefixes selects the metrics whose names start with one of these.
+	Prefixes      []string `protobuf:"bytes,1,rep,name=prefixes,proto3" json:"prefixes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetricsRequest) Reset() {
+	*x = MetricsRequest{}
+	mi := &file_agent_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetricsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetricsRequest) ProtoMessage() {}
+
+func (x *MetricsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetricsRequest.ProtoReflect.Descriptor instead.
+func (*MetricsRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MetricsRequest) GetPrefixes() []string {
+	if x != nil {
+		return x.Prefixes
+	}
+	return nil
+}
+
+type MetricsReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// text is in the text format of Prometheus.
+	Text          string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetricsReply) Reset() {
+	*x = MetricsReply{}
+	mi := &file_agent_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetricsReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetricsReply) ProtoMessage() {}
+
+func (x *MetricsReply) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetricsReply.ProtoReflect.Descriptor instead.
+func (*MetricsReply) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MetricsReply) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // GatewayTexts specifies what the policies of a gateway's databases hide. The gateway's own settings can only hide
 // more.
 type GatewayTexts struct {
@@ -513,7 +695,7 @@ type GatewayTexts struct {
 
 func (x *GatewayTexts) Reset() {
 	*x = GatewayTexts{}
-	mi := &file_agent_proto_msgTypes[2]
+	mi := &file_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +707,7 @@ func (x *GatewayTexts) String() string {
 func (*GatewayTexts) ProtoMessage() {}
 
 func (x *GatewayTexts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[2]
+	mi := &file_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +720,7 @@ func (x *GatewayTexts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatewayTexts.ProtoReflect.Descriptor instead.
 func (*GatewayTexts) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{2}
+	return file_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GatewayTexts) GetNamespace() string {
@@ -589,7 +771,7 @@ type IsolationRules struct {
 
 func (x *IsolationRules) Reset() {
 	*x = IsolationRules{}
-	mi := &file_agent_proto_msgTypes[3]
+	mi := &file_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +783,7 @@ func (x *IsolationRules) String() string {
 func (*IsolationRules) ProtoMessage() {}
 
 func (x *IsolationRules) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[3]
+	mi := &file_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +796,7 @@ func (x *IsolationRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsolationRules.ProtoReflect.Descriptor instead.
 func (*IsolationRules) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{3}
+	return file_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *IsolationRules) GetNodePool() string {
@@ -680,7 +862,7 @@ type IOLimits struct {
 
 func (x *IOLimits) Reset() {
 	*x = IOLimits{}
-	mi := &file_agent_proto_msgTypes[4]
+	mi := &file_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +874,7 @@ func (x *IOLimits) String() string {
 func (*IOLimits) ProtoMessage() {}
 
 func (x *IOLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[4]
+	mi := &file_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +887,7 @@ func (x *IOLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IOLimits.ProtoReflect.Descriptor instead.
 func (*IOLimits) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{4}
+	return file_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *IOLimits) GetReadIops() int64 {
@@ -760,7 +942,7 @@ type Isolation struct {
 
 func (x *Isolation) Reset() {
 	*x = Isolation{}
-	mi := &file_agent_proto_msgTypes[5]
+	mi := &file_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +954,7 @@ func (x *Isolation) String() string {
 func (*Isolation) ProtoMessage() {}
 
 func (x *Isolation) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[5]
+	mi := &file_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +967,7 @@ func (x *Isolation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Isolation.ProtoReflect.Descriptor instead.
 func (*Isolation) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{5}
+	return file_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Isolation) GetGrade() string {
@@ -835,7 +1017,7 @@ type LimitStatus struct {
 
 func (x *LimitStatus) Reset() {
 	*x = LimitStatus{}
-	mi := &file_agent_proto_msgTypes[6]
+	mi := &file_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -847,7 +1029,7 @@ func (x *LimitStatus) String() string {
 func (*LimitStatus) ProtoMessage() {}
 
 func (x *LimitStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[6]
+	mi := &file_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -860,7 +1042,7 @@ func (x *LimitStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitStatus.ProtoReflect.Descriptor instead.
 func (*LimitStatus) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{6}
+	return file_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LimitStatus) GetName() string {
@@ -913,7 +1095,7 @@ type NoisyNeighbor struct {
 
 func (x *NoisyNeighbor) Reset() {
 	*x = NoisyNeighbor{}
-	mi := &file_agent_proto_msgTypes[7]
+	mi := &file_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -925,7 +1107,7 @@ func (x *NoisyNeighbor) String() string {
 func (*NoisyNeighbor) ProtoMessage() {}
 
 func (x *NoisyNeighbor) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[7]
+	mi := &file_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -938,7 +1120,7 @@ func (x *NoisyNeighbor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoisyNeighbor.ProtoReflect.Descriptor instead.
 func (*NoisyNeighbor) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{7}
+	return file_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NoisyNeighbor) GetResource() string {
@@ -1018,7 +1200,7 @@ type Lines struct {
 
 func (x *Lines) Reset() {
 	*x = Lines{}
-	mi := &file_agent_proto_msgTypes[8]
+	mi := &file_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1212,7 @@ func (x *Lines) String() string {
 func (*Lines) ProtoMessage() {}
 
 func (x *Lines) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[8]
+	mi := &file_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1225,7 @@ func (x *Lines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lines.ProtoReflect.Descriptor instead.
 func (*Lines) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{8}
+	return file_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Lines) GetNodePool() string {
@@ -1132,7 +1314,7 @@ type Declared struct {
 
 func (x *Declared) Reset() {
 	*x = Declared{}
-	mi := &file_agent_proto_msgTypes[9]
+	mi := &file_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1326,7 @@ func (x *Declared) String() string {
 func (*Declared) ProtoMessage() {}
 
 func (x *Declared) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[9]
+	mi := &file_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1339,7 @@ func (x *Declared) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Declared.ProtoReflect.Descriptor instead.
 func (*Declared) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{9}
+	return file_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Declared) GetNamespace() string {
@@ -1327,7 +1509,7 @@ type Directory struct {
 
 func (x *Directory) Reset() {
 	*x = Directory{}
-	mi := &file_agent_proto_msgTypes[10]
+	mi := &file_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1339,7 +1521,7 @@ func (x *Directory) String() string {
 func (*Directory) ProtoMessage() {}
 
 func (x *Directory) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[10]
+	mi := &file_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1352,7 +1534,7 @@ func (x *Directory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Directory.ProtoReflect.Descriptor instead.
 func (*Directory) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{10}
+	return file_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Directory) GetName() string {
@@ -1396,7 +1578,7 @@ type ActiveProbeSpec struct {
 
 func (x *ActiveProbeSpec) Reset() {
 	*x = ActiveProbeSpec{}
-	mi := &file_agent_proto_msgTypes[11]
+	mi := &file_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1590,7 @@ func (x *ActiveProbeSpec) String() string {
 func (*ActiveProbeSpec) ProtoMessage() {}
 
 func (x *ActiveProbeSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[11]
+	mi := &file_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1603,7 @@ func (x *ActiveProbeSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveProbeSpec.ProtoReflect.Descriptor instead.
 func (*ActiveProbeSpec) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{11}
+	return file_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ActiveProbeSpec) GetSecret() string {
@@ -1513,13 +1695,19 @@ type StatementsPolicy struct {
 	TagKeys        []string     `protobuf:"bytes,170,rep,name=tag_keys,json=tagKeys,proto3" json:"tag_keys,omitempty"`
 	LeadingComment string       `protobuf:"bytes,171,opt,name=leading_comment,json=leadingComment,proto3" json:"leading_comment,omitempty"`
 	AuditRules     []*AuditRule `protobuf:"bytes,172,rep,name=audit_rules,json=auditRules,proto3" json:"audit_rules,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The agent's flags apply to the fields that the policy omits. Those fields have their defaults here.
+	TopOmitted                bool `protobuf:"varint,220,opt,name=top_omitted,json=topOmitted,proto3" json:"top_omitted,omitempty"`
+	SlowOmitted               bool `protobuf:"varint,221,opt,name=slow_omitted,json=slowOmitted,proto3" json:"slow_omitted,omitempty"`
+	TextOmitted               bool `protobuf:"varint,222,opt,name=text_omitted,json=textOmitted,proto3" json:"text_omitted,omitempty"`
+	AuditOmitted              bool `protobuf:"varint,223,opt,name=audit_omitted,json=auditOmitted,proto3" json:"audit_omitted,omitempty"`
+	FoldNumberedTablesOmitted bool `protobuf:"varint,224,opt,name=fold_numbered_tables_omitted,json=foldNumberedTablesOmitted,proto3" json:"fold_numbered_tables_omitted,omitempty"`
+	unknownFields             protoimpl.UnknownFields
+	sizeCache                 protoimpl.SizeCache
 }
 
 func (x *StatementsPolicy) Reset() {
 	*x = StatementsPolicy{}
-	mi := &file_agent_proto_msgTypes[12]
+	mi := &file_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1719,7 @@ func (x *StatementsPolicy) String() string {
 func (*StatementsPolicy) ProtoMessage() {}
 
 func (x *StatementsPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[12]
+	mi := &file_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1732,7 @@ func (x *StatementsPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementsPolicy.ProtoReflect.Descriptor instead.
 func (*StatementsPolicy) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *StatementsPolicy) GetDigestsOff() bool {
@@ -1631,6 +1819,41 @@ func (x *StatementsPolicy) GetAuditRules() []*AuditRule {
 	return nil
 }
 
+func (x *StatementsPolicy) GetTopOmitted() bool {
+	if x != nil {
+		return x.TopOmitted
+	}
+	return false
+}
+
+func (x *StatementsPolicy) GetSlowOmitted() bool {
+	if x != nil {
+		return x.SlowOmitted
+	}
+	return false
+}
+
+func (x *StatementsPolicy) GetTextOmitted() bool {
+	if x != nil {
+		return x.TextOmitted
+	}
+	return false
+}
+
+func (x *StatementsPolicy) GetAuditOmitted() bool {
+	if x != nil {
+		return x.AuditOmitted
+	}
+	return false
+}
+
+func (x *StatementsPolicy) GetFoldNumberedTablesOmitted() bool {
+	if x != nil {
+		return x.FoldNumberedTablesOmitted
+	}
+	return false
+}
+
 // AuditRule records the statements that name one of its tables.
 type AuditRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1648,7 +1871,7 @@ type AuditRule struct {
 
 func (x *AuditRule) Reset() {
 	*x = AuditRule{}
-	mi := &file_agent_proto_msgTypes[13]
+	mi := &file_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1883,7 @@ func (x *AuditRule) String() string {
 func (*AuditRule) ProtoMessage() {}
 
 func (x *AuditRule) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[13]
+	mi := &file_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1896,7 @@ func (x *AuditRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRule.ProtoReflect.Descriptor instead.
 func (*AuditRule) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AuditRule) GetName() string {
@@ -1738,7 +1961,7 @@ type ApplyReply struct {
 
 func (x *ApplyReply) Reset() {
 	*x = ApplyReply{}
-	mi := &file_agent_proto_msgTypes[14]
+	mi := &file_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1973,7 @@ func (x *ApplyReply) String() string {
 func (*ApplyReply) ProtoMessage() {}
 
 func (x *ApplyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[14]
+	mi := &file_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1986,7 @@ func (x *ApplyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyReply.ProtoReflect.Descriptor instead.
 func (*ApplyReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ApplyReply) GetInstance() string {
@@ -1844,7 +2067,7 @@ type Resize struct {
 
 func (x *Resize) Reset() {
 	*x = Resize{}
-	mi := &file_agent_proto_msgTypes[15]
+	mi := &file_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +2079,7 @@ func (x *Resize) String() string {
 func (*Resize) ProtoMessage() {}
 
 func (x *Resize) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[15]
+	mi := &file_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +2092,7 @@ func (x *Resize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resize.ProtoReflect.Descriptor instead.
 func (*Resize) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Resize) GetSize() *Size {
@@ -1938,7 +2161,7 @@ type GuardLimit struct {
 
 func (x *GuardLimit) Reset() {
 	*x = GuardLimit{}
-	mi := &file_agent_proto_msgTypes[16]
+	mi := &file_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1950,7 +2173,7 @@ func (x *GuardLimit) String() string {
 func (*GuardLimit) ProtoMessage() {}
 
 func (x *GuardLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[16]
+	mi := &file_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +2186,7 @@ func (x *GuardLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardLimit.ProtoReflect.Descriptor instead.
 func (*GuardLimit) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GuardLimit) GetMaxP99() string {
@@ -2038,7 +2261,7 @@ type Resizing struct {
 
 func (x *Resizing) Reset() {
 	*x = Resizing{}
-	mi := &file_agent_proto_msgTypes[17]
+	mi := &file_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2050,7 +2273,7 @@ func (x *Resizing) String() string {
 func (*Resizing) ProtoMessage() {}
 
 func (x *Resizing) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[17]
+	mi := &file_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2063,7 +2286,7 @@ func (x *Resizing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resizing.ProtoReflect.Descriptor instead.
 func (*Resizing) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Resizing) GetUid() string {
@@ -2146,7 +2369,7 @@ type Fit struct {
 
 func (x *Fit) Reset() {
 	*x = Fit{}
-	mi := &file_agent_proto_msgTypes[18]
+	mi := &file_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2381,7 @@ func (x *Fit) String() string {
 func (*Fit) ProtoMessage() {}
 
 func (x *Fit) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[18]
+	mi := &file_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2394,7 @@ func (x *Fit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fit.ProtoReflect.Descriptor instead.
 func (*Fit) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Fit) GetMemoryBytes() int64 {
@@ -2207,7 +2430,7 @@ type Burst struct {
 
 func (x *Burst) Reset() {
 	*x = Burst{}
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2442,7 @@ func (x *Burst) String() string {
 func (*Burst) ProtoMessage() {}
 
 func (x *Burst) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[19]
+	mi := &file_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2455,7 @@ func (x *Burst) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Burst.ProtoReflect.Descriptor instead.
 func (*Burst) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Burst) GetPercent() int64 {
@@ -2253,7 +2476,7 @@ type KeepCache struct {
 
 func (x *KeepCache) Reset() {
 	*x = KeepCache{}
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2265,7 +2488,7 @@ func (x *KeepCache) String() string {
 func (*KeepCache) ProtoMessage() {}
 
 func (x *KeepCache) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[20]
+	mi := &file_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2278,7 +2501,7 @@ func (x *KeepCache) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCache.ProtoReflect.Descriptor instead.
 func (*KeepCache) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *KeepCache) GetFromBytes() int64 {
@@ -2312,7 +2535,7 @@ type StartSize struct {
 
 func (x *StartSize) Reset() {
 	*x = StartSize{}
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2324,7 +2547,7 @@ func (x *StartSize) String() string {
 func (*StartSize) ProtoMessage() {}
 
 func (x *StartSize) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[21]
+	mi := &file_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2337,7 +2560,7 @@ func (x *StartSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSize.ProtoReflect.Descriptor instead.
 func (*StartSize) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StartSize) GetFrom() *Size {
@@ -2382,7 +2605,7 @@ type PodMemory struct {
 
 func (x *PodMemory) Reset() {
 	*x = PodMemory{}
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2394,7 +2617,7 @@ func (x *PodMemory) String() string {
 func (*PodMemory) ProtoMessage() {}
 
 func (x *PodMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[22]
+	mi := &file_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2407,7 +2630,7 @@ func (x *PodMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodMemory.ProtoReflect.Descriptor instead.
 func (*PodMemory) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PodMemory) GetExhausted() *timestamppb.Timestamp {
@@ -2445,7 +2668,7 @@ type IdleVolume struct {
 
 func (x *IdleVolume) Reset() {
 	*x = IdleVolume{}
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2680,7 @@ func (x *IdleVolume) String() string {
 func (*IdleVolume) ProtoMessage() {}
 
 func (x *IdleVolume) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[23]
+	mi := &file_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2693,7 @@ func (x *IdleVolume) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdleVolume.ProtoReflect.Descriptor instead.
 func (*IdleVolume) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *IdleVolume) GetPodUid() string {
@@ -2513,7 +2736,7 @@ type Rejection struct {
 
 func (x *Rejection) Reset() {
 	*x = Rejection{}
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2748,7 @@ func (x *Rejection) String() string {
 func (*Rejection) ProtoMessage() {}
 
 func (x *Rejection) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[24]
+	mi := &file_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2761,7 @@ func (x *Rejection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rejection.ProtoReflect.Descriptor instead.
 func (*Rejection) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Rejection) GetReason() Rejection_Reason {
@@ -2572,7 +2795,7 @@ type Reserve struct {
 
 func (x *Reserve) Reset() {
 	*x = Reserve{}
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2807,7 @@ func (x *Reserve) String() string {
 func (*Reserve) ProtoMessage() {}
 
 func (x *Reserve) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[25]
+	mi := &file_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2820,7 @@ func (x *Reserve) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reserve.ProtoReflect.Descriptor instead.
 func (*Reserve) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Reserve) GetSize() *Size {
@@ -2634,14 +2857,16 @@ type Fitting struct {
 	// keeps_keys is false if the agent is too old to know Fit.keep_keys.
 	KeepsKeys bool `protobuf:"varint,5,opt,name=keeps_keys,json=keepsKeys,proto3" json:"keeps_keys,omitempty"`
 	// From a dry run: the largest decrease of the memory limit that the server can adapt to in one step. 0 means any.
-	StepPercent   int32 `protobuf:"varint,6,opt,name=step_percent,json=stepPercent,proto3" json:"step_percent,omitempty"`
+	StepPercent int32 `protobuf:"varint,6,opt,name=step_percent,json=stepPercent,proto3" json:"step_percent,omitempty"`
+	// checks_cache is false if the agent is too old to reject a limit at which the server's cache may not fit.
+	ChecksCache   bool `protobuf:"varint,7,opt,name=checks_cache,json=checksCache,proto3" json:"checks_cache,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Fitting) Reset() {
 	*x = Fitting{}
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2878,7 @@ func (x *Fitting) String() string {
 func (*Fitting) ProtoMessage() {}
 
 func (x *Fitting) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[26]
+	mi := &file_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2891,7 @@ func (x *Fitting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fitting.ProtoReflect.Descriptor instead.
 func (*Fitting) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Fitting) GetDone() bool {
@@ -2711,6 +2936,13 @@ func (x *Fitting) GetStepPercent() int32 {
 	return 0
 }
 
+func (x *Fitting) GetChecksCache() bool {
+	if x != nil {
+		return x.ChecksCache
+	}
+	return false
+}
+
 type Placement struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// policy is the placement policy, and defaults to "single-node". Only "minimal-nodes" chooses several NUMA nodes, for
@@ -2733,7 +2965,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2745,7 +2977,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[27]
+	mi := &file_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2758,7 +2990,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Placement) GetPolicy() string {
@@ -2806,7 +3038,7 @@ type Size struct {
 
 func (x *Size) Reset() {
 	*x = Size{}
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2818,7 +3050,7 @@ func (x *Size) String() string {
 func (*Size) ProtoMessage() {}
 
 func (x *Size) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[28]
+	mi := &file_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2831,7 +3063,7 @@ func (x *Size) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Size.ProtoReflect.Descriptor instead.
 func (*Size) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Size) GetCpuMillicores() int64 {
@@ -2861,7 +3093,7 @@ type AutoscalePolicy struct {
 
 func (x *AutoscalePolicy) Reset() {
 	*x = AutoscalePolicy{}
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2873,7 +3105,7 @@ func (x *AutoscalePolicy) String() string {
 func (*AutoscalePolicy) ProtoMessage() {}
 
 func (x *AutoscalePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[29]
+	mi := &file_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2886,7 +3118,7 @@ func (x *AutoscalePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutoscalePolicy.ProtoReflect.Descriptor instead.
 func (*AutoscalePolicy) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AutoscalePolicy) GetShrinkAfter() *durationpb.Duration {
@@ -2919,7 +3151,7 @@ type Autoscale struct {
 
 func (x *Autoscale) Reset() {
 	*x = Autoscale{}
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2931,7 +3163,7 @@ func (x *Autoscale) String() string {
 func (*Autoscale) ProtoMessage() {}
 
 func (x *Autoscale) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[30]
+	mi := &file_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2944,7 +3176,7 @@ func (x *Autoscale) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Autoscale.ProtoReflect.Descriptor instead.
 func (*Autoscale) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Autoscale) GetCpu() *Demand {
@@ -2998,7 +3230,7 @@ type Demand struct {
 
 func (x *Demand) Reset() {
 	*x = Demand{}
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3010,7 +3242,7 @@ func (x *Demand) String() string {
 func (*Demand) ProtoMessage() {}
 
 func (x *Demand) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[31]
+	mi := &file_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3023,7 +3255,7 @@ func (x *Demand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Demand.ProtoReflect.Descriptor instead.
 func (*Demand) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Demand) GetWanted() int64 {
@@ -3072,7 +3304,7 @@ type FaultSpec struct {
 
 func (x *FaultSpec) Reset() {
 	*x = FaultSpec{}
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3084,7 +3316,7 @@ func (x *FaultSpec) String() string {
 func (*FaultSpec) ProtoMessage() {}
 
 func (x *FaultSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[32]
+	mi := &file_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3097,7 +3329,7 @@ func (x *FaultSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultSpec.ProtoReflect.Descriptor instead.
 func (*FaultSpec) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FaultSpec) GetKind() string {
@@ -3143,7 +3375,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3155,7 +3387,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[33]
+	mi := &file_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3168,7 +3400,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_proto_rawDescGZIP(), []int{36}
 }
 
 type WatchRequest struct {
@@ -3184,7 +3416,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3428,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[34]
+	mi := &file_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3441,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *WatchRequest) GetInterval() *durationpb.Duration {
@@ -3234,7 +3466,7 @@ type CapabilitiesRequest struct {
 
 func (x *CapabilitiesRequest) Reset() {
 	*x = CapabilitiesRequest{}
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3478,7 @@ func (x *CapabilitiesRequest) String() string {
 func (*CapabilitiesRequest) ProtoMessage() {}
 
 func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[35]
+	mi := &file_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3491,7 @@ func (x *CapabilitiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesRequest.ProtoReflect.Descriptor instead.
 func (*CapabilitiesRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_proto_rawDescGZIP(), []int{38}
 }
 
 type CapabilitiesReply struct {
@@ -3271,7 +3503,7 @@ type CapabilitiesReply struct {
 
 func (x *CapabilitiesReply) Reset() {
 	*x = CapabilitiesReply{}
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3283,7 +3515,7 @@ func (x *CapabilitiesReply) String() string {
 func (*CapabilitiesReply) ProtoMessage() {}
 
 func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[36]
+	mi := &file_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3296,7 +3528,7 @@ func (x *CapabilitiesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapabilitiesReply.ProtoReflect.Descriptor instead.
 func (*CapabilitiesReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CapabilitiesReply) GetCapabilities() []*Capability {
@@ -3349,7 +3581,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3361,7 +3593,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[37]
+	mi := &file_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3374,7 +3606,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StatusReply) GetProtocolVersion() int32 {
@@ -3549,7 +3781,7 @@ type KubeletBypass struct {
 
 func (x *KubeletBypass) Reset() {
 	*x = KubeletBypass{}
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3561,7 +3793,7 @@ func (x *KubeletBypass) String() string {
 func (*KubeletBypass) ProtoMessage() {}
 
 func (x *KubeletBypass) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[38]
+	mi := &file_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3574,7 +3806,7 @@ func (x *KubeletBypass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KubeletBypass.ProtoReflect.Descriptor instead.
 func (*KubeletBypass) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *KubeletBypass) GetPodUids() []string {
@@ -3604,7 +3836,7 @@ type Pool struct {
 
 func (x *Pool) Reset() {
 	*x = Pool{}
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3616,7 +3848,7 @@ func (x *Pool) String() string {
 func (*Pool) ProtoMessage() {}
 
 func (x *Pool) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[39]
+	mi := &file_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3629,7 +3861,7 @@ func (x *Pool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pool.ProtoReflect.Descriptor instead.
 func (*Pool) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Pool) GetClass() string {
@@ -3698,7 +3930,7 @@ type PoolPlace struct {
 
 func (x *PoolPlace) Reset() {
 	*x = PoolPlace{}
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3710,7 +3942,7 @@ func (x *PoolPlace) String() string {
 func (*PoolPlace) ProtoMessage() {}
 
 func (x *PoolPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[40]
+	mi := &file_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3723,7 +3955,7 @@ func (x *PoolPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolPlace.ProtoReflect.Descriptor instead.
 func (*PoolPlace) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PoolPlace) GetNumaNode() int32 {
@@ -3808,7 +4040,7 @@ type PoolMove struct {
 
 func (x *PoolMove) Reset() {
 	*x = PoolMove{}
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3820,7 +4052,7 @@ func (x *PoolMove) String() string {
 func (*PoolMove) ProtoMessage() {}
 
 func (x *PoolMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[41]
+	mi := &file_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3833,7 +4065,7 @@ func (x *PoolMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMove.ProtoReflect.Descriptor instead.
 func (*PoolMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PoolMove) GetInstance() string {
@@ -3904,7 +4136,7 @@ type PoolMoved struct {
 
 func (x *PoolMoved) Reset() {
 	*x = PoolMoved{}
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3916,7 +4148,7 @@ func (x *PoolMoved) String() string {
 func (*PoolMoved) ProtoMessage() {}
 
 func (x *PoolMoved) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[42]
+	mi := &file_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3929,7 +4161,7 @@ func (x *PoolMoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolMoved.ProtoReflect.Descriptor instead.
 func (*PoolMoved) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PoolMoved) GetInstance() string {
@@ -4001,7 +4233,7 @@ type LastMove struct {
 
 func (x *LastMove) Reset() {
 	*x = LastMove{}
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4245,7 @@ func (x *LastMove) String() string {
 func (*LastMove) ProtoMessage() {}
 
 func (x *LastMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[43]
+	mi := &file_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4258,7 @@ func (x *LastMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastMove.ProtoReflect.Descriptor instead.
 func (*LastMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LastMove) GetTo() string {
@@ -4082,7 +4314,7 @@ type StatementTimes struct {
 
 func (x *StatementTimes) Reset() {
 	*x = StatementTimes{}
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4094,7 +4326,7 @@ func (x *StatementTimes) String() string {
 func (*StatementTimes) ProtoMessage() {}
 
 func (x *StatementTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[44]
+	mi := &file_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4107,7 +4339,7 @@ func (x *StatementTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTimes.ProtoReflect.Descriptor instead.
 func (*StatementTimes) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StatementTimes) GetP50() *durationpb.Duration {
@@ -4183,7 +4415,7 @@ type Instance struct {
 	InspectionPolicy bool `protobuf:"varint,190,opt,name=inspection_policy,json=inspectionPolicy,proto3" json:"inspection_policy,omitempty"`
 	// load is absent during the first ten seconds.
 	Load *Load `protobuf:"bytes,39,opt,name=load,proto3" json:"load,omitempty"`
-	// recent is absent during the first ten seconds, and from older agents.
+	// recent is absent during the first ten seconds.
 	Recent *Recent `protobuf:"bytes,110,opt,name=recent,proto3" json:"recent,omitempty"`
 	// volumes has one entry for each directory with a current measurement.
 	Volumes []*Volume `protobuf:"bytes,111,rep,name=volumes,proto3" json:"volumes,omitempty"`
@@ -4206,7 +4438,7 @@ type Instance struct {
 	CoresError string `protobuf:"bytes,48,opt,name=cores_error,json=coresError,proto3" json:"cores_error,omitempty"`
 	// runtime_spec is absent if the container runtime does not report one.
 	RuntimeSpec *RuntimeSpec `protobuf:"bytes,60,opt,name=runtime_spec,json=runtimeSpec,proto3" json:"runtime_spec,omitempty"`
-	// diagnosis is absent from older agents, and until the instance has a history.
+	// diagnosis is absent until the instance has a history.
 	Diagnosis *Diagnosis `protobuf:"bytes,80,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`
 	// alerting confirms that the agent has these settings of the policy.
 	Alerting *Alerting `protobuf:"bytes,81,opt,name=alerting,proto3" json:"alerting,omitempty"`
@@ -4217,14 +4449,18 @@ type Instance struct {
 	// Set if the declaration requests it.
 	Autoscale *Autoscale `protobuf:"bytes,65,opt,name=autoscale,proto3" json:"autoscale,omitempty"`
 	// cache_problem says that the server's cache has been reset or exceeds the memory limit.
-	CacheProblem  string `protobuf:"bytes,195,opt,name=cache_problem,json=cacheProblem,proto3" json:"cache_problem,omitempty"`
+	CacheProblem string `protobuf:"bytes,195,opt,name=cache_problem,json=cacheProblem,proto3" json:"cache_problem,omitempty"`
+	// backup_running is true while the agent detects a backup of a declared instance.
+	BackupRunning bool `protobuf:"varint,260,opt,name=backup_running,json=backupRunning,proto3" json:"backup_running,omitempty"`
+	// configured is absent unless the agent can read the files of a declared PostgreSQL server.
+	Configured    *Configured `protobuf:"bytes,261,opt,name=configured,proto3" json:"configured,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Instance) Reset() {
 	*x = Instance{}
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4236,7 +4472,7 @@ func (x *Instance) String() string {
 func (*Instance) ProtoMessage() {}
 
 func (x *Instance) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[45]
+	mi := &file_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4249,7 +4485,7 @@ func (x *Instance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Instance.ProtoReflect.Descriptor instead.
 func (*Instance) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Instance) GetId() string {
@@ -4665,6 +4901,20 @@ func (x *Instance) GetCacheProblem() string {
 	return ""
 }
 
+func (x *Instance) GetBackupRunning() bool {
+	if x != nil {
+		return x.BackupRunning
+	}
+	return false
+}
+
+func (x *Instance) GetConfigured() *Configured {
+	if x != nil {
+		return x.Configured
+	}
+	return nil
+}
+
 // RuntimeSpec has the settings that the container runtime has stored in a container's OCI spec.
 type RuntimeSpec struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -4684,7 +4934,7 @@ type RuntimeSpec struct {
 
 func (x *RuntimeSpec) Reset() {
 	*x = RuntimeSpec{}
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4696,7 +4946,7 @@ func (x *RuntimeSpec) String() string {
 func (*RuntimeSpec) ProtoMessage() {}
 
 func (x *RuntimeSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[46]
+	mi := &file_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4709,7 +4959,7 @@ func (x *RuntimeSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuntimeSpec.ProtoReflect.Descriptor instead.
 func (*RuntimeSpec) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RuntimeSpec) GetCgroup() string {
@@ -4774,7 +5024,7 @@ type Drift struct {
 
 func (x *Drift) Reset() {
 	*x = Drift{}
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4786,7 +5036,7 @@ func (x *Drift) String() string {
 func (*Drift) ProtoMessage() {}
 
 func (x *Drift) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[47]
+	mi := &file_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4799,7 +5049,7 @@ func (x *Drift) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drift.ProtoReflect.Descriptor instead.
 func (*Drift) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Drift) GetField() string {
@@ -4841,7 +5091,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4853,7 +5103,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[48]
+	mi := &file_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4866,7 +5116,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Load) GetStatementsPerSecond() float64 {
@@ -4924,7 +5174,7 @@ type Recent struct {
 
 func (x *Recent) Reset() {
 	*x = Recent{}
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4936,7 +5186,7 @@ func (x *Recent) String() string {
 func (*Recent) ProtoMessage() {}
 
 func (x *Recent) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[49]
+	mi := &file_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4949,7 +5199,7 @@ func (x *Recent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recent.ProtoReflect.Descriptor instead.
 func (*Recent) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Recent) GetLength() *durationpb.Duration {
@@ -5012,7 +5262,7 @@ type SetComparisonsRequest struct {
 
 func (x *SetComparisonsRequest) Reset() {
 	*x = SetComparisonsRequest{}
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5024,7 +5274,7 @@ func (x *SetComparisonsRequest) String() string {
 func (*SetComparisonsRequest) ProtoMessage() {}
 
 func (x *SetComparisonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[50]
+	mi := &file_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5037,7 +5287,7 @@ func (x *SetComparisonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetComparisonsRequest.ProtoReflect.Descriptor instead.
 func (*SetComparisonsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetComparisonsRequest) GetEpoch() uint64 {
@@ -5062,7 +5312,7 @@ type SetComparisonsReply struct {
 
 func (x *SetComparisonsReply) Reset() {
 	*x = SetComparisonsReply{}
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5074,7 +5324,7 @@ func (x *SetComparisonsReply) String() string {
 func (*SetComparisonsReply) ProtoMessage() {}
 
 func (x *SetComparisonsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[51]
+	mi := &file_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5087,7 +5337,7 @@ func (x *SetComparisonsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetComparisonsReply.ProtoReflect.Descriptor instead.
 func (*SetComparisonsReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_proto_rawDescGZIP(), []int{54}
 }
 
 // ShardLoad has the metrics by which shards are compared. It is in every status, so it has only packed numbers. Times
@@ -5109,7 +5359,7 @@ type ShardLoad struct {
 
 func (x *ShardLoad) Reset() {
 	*x = ShardLoad{}
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5121,7 +5371,7 @@ func (x *ShardLoad) String() string {
 func (*ShardLoad) ProtoMessage() {}
 
 func (x *ShardLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[52]
+	mi := &file_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5134,7 +5384,7 @@ func (x *ShardLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
 func (*ShardLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ShardLoad) GetLength() float32 {
@@ -5198,13 +5448,15 @@ type ShardComparison struct {
 	// than its peers. copies_calls_per_second is then the rate of the other copies.
 	CallShare            float32 `protobuf:"fixed32,4,opt,name=call_share,json=callShare,proto3" json:"call_share,omitempty"`
 	CopiesCallsPerSecond float32 `protobuf:"fixed32,5,opt,name=copies_calls_per_second,json=copiesCallsPerSecond,proto3" json:"copies_calls_per_second,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// former_primary is the HistoryReply.baseline of the primary that this instance has replaced. It is sent once.
+	FormerPrimary []byte `protobuf:"bytes,20,opt,name=former_primary,json=formerPrimary,proto3" json:"former_primary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShardComparison) Reset() {
 	*x = ShardComparison{}
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5216,7 +5468,7 @@ func (x *ShardComparison) String() string {
 func (*ShardComparison) ProtoMessage() {}
 
 func (x *ShardComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[53]
+	mi := &file_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5229,7 +5481,7 @@ func (x *ShardComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardComparison.ProtoReflect.Descriptor instead.
 func (*ShardComparison) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ShardComparison) GetShard() string {
@@ -5267,6 +5519,13 @@ func (x *ShardComparison) GetCopiesCallsPerSecond() float32 {
 	return 0
 }
 
+func (x *ShardComparison) GetFormerPrimary() []byte {
+	if x != nil {
+		return x.FormerPrimary
+	}
+	return nil
+}
+
 // Volume is the file system that holds one of an instance's directories.
 type Volume struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5284,7 +5543,7 @@ type Volume struct {
 
 func (x *Volume) Reset() {
 	*x = Volume{}
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5296,7 +5555,7 @@ func (x *Volume) String() string {
 func (*Volume) ProtoMessage() {}
 
 func (x *Volume) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[54]
+	mi := &file_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5309,7 +5568,7 @@ func (x *Volume) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Volume.ProtoReflect.Descriptor instead.
 func (*Volume) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Volume) GetDirectory() string {
@@ -5350,7 +5609,7 @@ func (x *Volume) GetFullIn() *durationpb.Duration {
 // TLSText reports whether the agent reads the text inside an instance's TLS connections.
 type TLSText struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// state is "on", "sampled" or "unsupported". Older agents also report "over_budget".
+	// state is "on", "sampled" or "unsupported".
 	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	// detail names the library that is probed, or gives the reason why none is.
 	Detail string `protobuf:"bytes,2,opt,name=detail,proto3" json:"detail,omitempty"`
@@ -5366,7 +5625,7 @@ type TLSText struct {
 
 func (x *TLSText) Reset() {
 	*x = TLSText{}
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5378,7 +5637,7 @@ func (x *TLSText) String() string {
 func (*TLSText) ProtoMessage() {}
 
 func (x *TLSText) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[55]
+	mi := &file_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5391,7 +5650,7 @@ func (x *TLSText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSText.ProtoReflect.Descriptor instead.
 func (*TLSText) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *TLSText) GetState() string {
@@ -5452,22 +5711,24 @@ type Active struct {
 	// multi_primary is true for a Galera node. One that is not serving has no role, and
 	// replicating is false.
 	MultiPrimary bool `protobuf:"varint,11,opt,name=multi_primary,json=multiPrimary,proto3" json:"multi_primary,omitempty"`
-	// replication is absent while the server does not respond, and from older agents.
+	// replication is absent while the server does not respond.
 	Replication *Replication `protobuf:"bytes,20,opt,name=replication,proto3" json:"replication,omitempty"`
 	// copy is "current" if the server could take over. Otherwise it is "passive", "no-data", "behind", "stopped",
-	// "empty" or "recovering". It is empty if that is unknown, and from older agents.
+	// "empty" or "recovering". It is empty if that is unknown.
 	Copy string `protobuf:"bytes,110,opt,name=copy,proto3" json:"copy,omitempty"`
 	// votes is whether the server votes on a failover. It is absent if the engine does not say.
 	Votes *bool `protobuf:"varint,111,opt,name=votes,proto3,oneof" json:"votes,omitempty"`
 	// voters is the number of voters in the server's configuration, or 0.
-	Voters        int32 `protobuf:"varint,112,opt,name=voters,proto3" json:"voters,omitempty"`
+	Voters int32 `protobuf:"varint,112,opt,name=voters,proto3" json:"voters,omitempty"`
+	// durability is absent if the engine or the account does not show it.
+	Durability    *Durability `protobuf:"bytes,113,opt,name=durability,proto3" json:"durability,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Active) Reset() {
 	*x = Active{}
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5479,7 +5740,7 @@ func (x *Active) String() string {
 func (*Active) ProtoMessage() {}
 
 func (x *Active) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[56]
+	mi := &file_agent_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5492,7 +5753,7 @@ func (x *Active) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Active.ProtoReflect.Descriptor instead.
 func (*Active) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Active) GetUp() bool {
@@ -5600,6 +5861,255 @@ func (x *Active) GetVoters() int32 {
 	return 0
 }
 
+func (x *Active) GetDurability() *Durability {
+	if x != nil {
+		return x.Durability
+	}
+	return nil
+}
+
+// Durability says which other servers a primary's commits need, and which of them have its data. A replica reports
+// only acknowledges, log and offset.
+type Durability struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// needed is how many other servers must acknowledge a commit, and rule names the setting that requires it.
+	Needed int32  `protobuf:"varint,1,opt,name=needed,proto3" json:"needed,omitempty"`
+	Rule   string `protobuf:"bytes,2,opt,name=rule,proto3" json:"rule,omitempty"`
+	// listed is true if standbys has all replicas that are connected to the primary.
+	Listed   bool       `protobuf:"varint,3,opt,name=listed,proto3" json:"listed,omitempty"`
+	Standbys []*Standby `protobuf:"bytes,4,rep,name=standbys,proto3" json:"standbys,omitempty"`
+	// acknowledges is true for a semisynchronous replica.
+	Acknowledges bool `protobuf:"varint,5,opt,name=acknowledges,proto3" json:"acknowledges,omitempty"`
+	// offset is what a replica has received, or what a primary's replicas must have to be current. Only offsets with the
+	// same log, which is not empty, are comparable.
+	Log           string `protobuf:"bytes,6,opt,name=log,proto3" json:"log,omitempty"`
+	Offset        uint64 `protobuf:"varint,7,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Durability) Reset() {
+	*x = Durability{}
+	mi := &file_agent_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Durability) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Durability) ProtoMessage() {}
+
+func (x *Durability) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Durability.ProtoReflect.Descriptor instead.
+func (*Durability) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *Durability) GetNeeded() int32 {
+	if x != nil {
+		return x.Needed
+	}
+	return 0
+}
+
+func (x *Durability) GetRule() string {
+	if x != nil {
+		return x.Rule
+	}
+	return ""
+}
+
+func (x *Durability) GetListed() bool {
+	if x != nil {
+		return x.Listed
+	}
+	return false
+}
+
+func (x *Durability) GetStandbys() []*Standby {
+	if x != nil {
+		return x.Standbys
+	}
+	return nil
+}
+
+func (x *Durability) GetAcknowledges() bool {
+	if x != nil {
+		return x.Acknowledges
+	}
+	return false
+}
+
+func (x *Durability) GetLog() string {
+	if x != nil {
+		return x.Log
+	}
+	return ""
+}
+
+func (x *Durability) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+// Standby is a replica as its primary sees it.
+type Standby struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Host  string                 `protobuf:"bytes,2,opt,name=host,proto3" json:"host,omitempty"`
+	Port  uint32                 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
+	// acknowledges is true if it counts toward Durability.needed.
+	Acknowledges bool `protobuf:"varint,4,opt,name=acknowledges,proto3" json:"acknowledges,omitempty"`
+	// confirmed is true if it has all but the last seconds of the primary's log. behind is true if it has lacked a part
+	// of that log for too long to take over.
+	Confirmed     bool `protobuf:"varint,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
+	Behind        bool `protobuf:"varint,6,opt,name=behind,proto3" json:"behind,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Standby) Reset() {
+	*x = Standby{}
+	mi := &file_agent_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Standby) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Standby) ProtoMessage() {}
+
+func (x *Standby) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Standby.ProtoReflect.Descriptor instead.
+func (*Standby) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *Standby) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Standby) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Standby) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *Standby) GetAcknowledges() bool {
+	if x != nil {
+		return x.Acknowledges
+	}
+	return false
+}
+
+func (x *Standby) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
+}
+
+func (x *Standby) GetBehind() bool {
+	if x != nil {
+		return x.Behind
+	}
+	return false
+}
+
+// Configured is what a server's files say about its replication.
+type Configured struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// role is "primary" or "replica".
+	Role string `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	// needed is Durability.needed of a primary. It is absent if it is unknown.
+	Needed        *int32 `protobuf:"varint,2,opt,name=needed,proto3,oneof" json:"needed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Configured) Reset() {
+	*x = Configured{}
+	mi := &file_agent_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Configured) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Configured) ProtoMessage() {}
+
+func (x *Configured) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Configured.ProtoReflect.Descriptor instead.
+func (*Configured) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *Configured) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *Configured) GetNeeded() int32 {
+	if x != nil && x.Needed != nil {
+		return *x.Needed
+	}
+	return 0
+}
+
 // Stores is the health of a TiDB cluster's TiKV stores.
 type Stores struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5612,7 +6122,7 @@ type Stores struct {
 
 func (x *Stores) Reset() {
 	*x = Stores{}
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5624,7 +6134,7 @@ func (x *Stores) String() string {
 func (*Stores) ProtoMessage() {}
 
 func (x *Stores) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[57]
+	mi := &file_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5637,7 +6147,7 @@ func (x *Stores) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stores.ProtoReflect.Descriptor instead.
 func (*Stores) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Stores) GetError() string {
@@ -5666,7 +6176,7 @@ type Store struct {
 
 func (x *Store) Reset() {
 	*x = Store{}
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5678,7 +6188,7 @@ func (x *Store) String() string {
 func (*Store) ProtoMessage() {}
 
 func (x *Store) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[58]
+	mi := &file_agent_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5691,7 +6201,7 @@ func (x *Store) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Store.ProtoReflect.Descriptor instead.
 func (*Store) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Store) GetAddress() string {
@@ -5721,7 +6231,7 @@ type Replication struct {
 
 func (x *Replication) Reset() {
 	*x = Replication{}
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5733,7 +6243,7 @@ func (x *Replication) String() string {
 func (*Replication) ProtoMessage() {}
 
 func (x *Replication) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[59]
+	mi := &file_agent_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5746,7 +6256,7 @@ func (x *Replication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replication.ProtoReflect.Descriptor instead.
 func (*Replication) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Replication) GetUpstream() string {
@@ -5777,7 +6287,7 @@ type ActiveProbe struct {
 
 func (x *ActiveProbe) Reset() {
 	*x = ActiveProbe{}
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5789,7 +6299,7 @@ func (x *ActiveProbe) String() string {
 func (*ActiveProbe) ProtoMessage() {}
 
 func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[60]
+	mi := &file_agent_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5802,7 +6312,7 @@ func (x *ActiveProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveProbe.ProtoReflect.Descriptor instead.
 func (*ActiveProbe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ActiveProbe) GetKind() string {
@@ -5855,8 +6365,7 @@ type Traffic struct {
 	// slow counts statements that took slow_threshold or more.
 	Slow          uint64               `protobuf:"varint,10,opt,name=slow,proto3" json:"slow,omitempty"`
 	SlowThreshold *durationpb.Duration `protobuf:"bytes,11,opt,name=slow_threshold,json=slowThreshold,proto3" json:"slow_threshold,omitempty"`
-	// unread is absent from older agents.
-	Unread *Unread `protobuf:"bytes,12,opt,name=unread,proto3" json:"unread,omitempty"`
+	Unread        *Unread              `protobuf:"bytes,12,opt,name=unread,proto3" json:"unread,omitempty"`
 	// unknown_logins are logins without a visible result, as inside TLS.
 	UnknownLogins uint64 `protobuf:"varint,13,opt,name=unknown_logins,json=unknownLogins,proto3" json:"unknown_logins,omitempty"`
 	// abandoned counts statements whose client disconnected before the reply.
@@ -5871,7 +6380,7 @@ type Traffic struct {
 
 func (x *Traffic) Reset() {
 	*x = Traffic{}
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5883,7 +6392,7 @@ func (x *Traffic) String() string {
 func (*Traffic) ProtoMessage() {}
 
 func (x *Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[61]
+	mi := &file_agent_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5896,7 +6405,7 @@ func (x *Traffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Traffic.ProtoReflect.Descriptor instead.
 func (*Traffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Traffic) GetRequests() uint64 {
@@ -6019,7 +6528,7 @@ func (x *Traffic) GetUnaccountedBytes() uint64 {
 }
 
 // TimeSplit divides the time of statements into wait classes, which add up to the total. It is absent if the total is
-// zero, and from older agents.
+// zero.
 type TimeSplit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Cpu   *durationpb.Duration   `protobuf:"bytes,1,opt,name=cpu,proto3" json:"cpu,omitempty"`
@@ -6042,7 +6551,7 @@ type TimeSplit struct {
 
 func (x *TimeSplit) Reset() {
 	*x = TimeSplit{}
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6054,7 +6563,7 @@ func (x *TimeSplit) String() string {
 func (*TimeSplit) ProtoMessage() {}
 
 func (x *TimeSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[62]
+	mi := &file_agent_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6067,7 +6576,7 @@ func (x *TimeSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeSplit.ProtoReflect.Descriptor instead.
 func (*TimeSplit) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{62}
+	return file_agent_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *TimeSplit) GetCpu() *durationpb.Duration {
@@ -6142,7 +6651,7 @@ type RunningStatement struct {
 
 func (x *RunningStatement) Reset() {
 	*x = RunningStatement{}
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6154,7 +6663,7 @@ func (x *RunningStatement) String() string {
 func (*RunningStatement) ProtoMessage() {}
 
 func (x *RunningStatement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[63]
+	mi := &file_agent_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6167,7 +6676,7 @@ func (x *RunningStatement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningStatement.ProtoReflect.Descriptor instead.
 func (*RunningStatement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{63}
+	return file_agent_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RunningStatement) GetDigest() string {
@@ -6217,7 +6726,7 @@ type Distribution struct {
 
 func (x *Distribution) Reset() {
 	*x = Distribution{}
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6229,7 +6738,7 @@ func (x *Distribution) String() string {
 func (*Distribution) ProtoMessage() {}
 
 func (x *Distribution) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[64]
+	mi := &file_agent_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6242,7 +6751,7 @@ func (x *Distribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Distribution.ProtoReflect.Descriptor instead.
 func (*Distribution) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{64}
+	return file_agent_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Distribution) GetCount() uint64 {
@@ -6277,7 +6786,7 @@ type Transactions struct {
 
 func (x *Transactions) Reset() {
 	*x = Transactions{}
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6289,7 +6798,7 @@ func (x *Transactions) String() string {
 func (*Transactions) ProtoMessage() {}
 
 func (x *Transactions) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[65]
+	mi := &file_agent_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6302,7 +6811,7 @@ func (x *Transactions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transactions.ProtoReflect.Descriptor instead.
 func (*Transactions) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{65}
+	return file_agent_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Transactions) GetOutcome() string {
@@ -6335,7 +6844,7 @@ type OpenWork struct {
 
 func (x *OpenWork) Reset() {
 	*x = OpenWork{}
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6347,7 +6856,7 @@ func (x *OpenWork) String() string {
 func (*OpenWork) ProtoMessage() {}
 
 func (x *OpenWork) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[66]
+	mi := &file_agent_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6360,7 +6869,7 @@ func (x *OpenWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWork.ProtoReflect.Descriptor instead.
 func (*OpenWork) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{66}
+	return file_agent_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *OpenWork) GetTransactions() int32 {
@@ -6415,7 +6924,7 @@ type ErrorCount struct {
 
 func (x *ErrorCount) Reset() {
 	*x = ErrorCount{}
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6427,7 +6936,7 @@ func (x *ErrorCount) String() string {
 func (*ErrorCount) ProtoMessage() {}
 
 func (x *ErrorCount) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[67]
+	mi := &file_agent_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6440,7 +6949,7 @@ func (x *ErrorCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorCount.ProtoReflect.Descriptor instead.
 func (*ErrorCount) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{67}
+	return file_agent_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ErrorCount) GetCode() string {
@@ -6482,7 +6991,7 @@ type Digest struct {
 
 func (x *Digest) Reset() {
 	*x = Digest{}
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6494,7 +7003,7 @@ func (x *Digest) String() string {
 func (*Digest) ProtoMessage() {}
 
 func (x *Digest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[68]
+	mi := &file_agent_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6507,7 +7016,7 @@ func (x *Digest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Digest.ProtoReflect.Descriptor instead.
 func (*Digest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{68}
+	return file_agent_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Digest) GetId() string {
@@ -6591,13 +7100,16 @@ type SessionsPolicy struct {
 	CheckAccess      bool     `protobuf:"varint,3,opt,name=check_access,json=checkAccess,proto3" json:"check_access,omitempty"`
 	ExpectedUsers    []string `protobuf:"bytes,4,rep,name=expected_users,json=expectedUsers,proto3" json:"expected_users,omitempty"`
 	ExpectedNetworks []string `protobuf:"bytes,5,rep,name=expected_networks,json=expectedNetworks,proto3" json:"expected_networks,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The agent's flags apply to the fields that the policy omits.
+	LongTransactionOmitted bool `protobuf:"varint,220,opt,name=long_transaction_omitted,json=longTransactionOmitted,proto3" json:"long_transaction_omitted,omitempty"`
+	LoadMetricsOmitted     bool `protobuf:"varint,221,opt,name=load_metrics_omitted,json=loadMetricsOmitted,proto3" json:"load_metrics_omitted,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *SessionsPolicy) Reset() {
 	*x = SessionsPolicy{}
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6609,7 +7121,7 @@ func (x *SessionsPolicy) String() string {
 func (*SessionsPolicy) ProtoMessage() {}
 
 func (x *SessionsPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[69]
+	mi := &file_agent_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6622,7 +7134,7 @@ func (x *SessionsPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsPolicy.ProtoReflect.Descriptor instead.
 func (*SessionsPolicy) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{69}
+	return file_agent_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SessionsPolicy) GetLongTransaction() *durationpb.Duration {
@@ -6660,6 +7172,20 @@ func (x *SessionsPolicy) GetExpectedNetworks() []string {
 	return nil
 }
 
+func (x *SessionsPolicy) GetLongTransactionOmitted() bool {
+	if x != nil {
+		return x.LongTransactionOmitted
+	}
+	return false
+}
+
+func (x *SessionsPolicy) GetLoadMetricsOmitted() bool {
+	if x != nil {
+		return x.LoadMetricsOmitted
+	}
+	return false
+}
+
 type SessionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// instance is an instance's ID, or its name if that is unique.
@@ -6670,7 +7196,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6682,7 +7208,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[70]
+	mi := &file_agent_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6695,7 +7221,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{70}
+	return file_agent_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SessionsRequest) GetInstance() string {
@@ -6729,7 +7255,7 @@ type SessionsReply struct {
 
 func (x *SessionsReply) Reset() {
 	*x = SessionsReply{}
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6741,7 +7267,7 @@ func (x *SessionsReply) String() string {
 func (*SessionsReply) ProtoMessage() {}
 
 func (x *SessionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[71]
+	mi := &file_agent_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6754,7 +7280,7 @@ func (x *SessionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsReply.ProtoReflect.Descriptor instead.
 func (*SessionsReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{71}
+	return file_agent_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SessionsReply) GetInstance() string {
@@ -6845,7 +7371,7 @@ type EndedConnections struct {
 
 func (x *EndedConnections) Reset() {
 	*x = EndedConnections{}
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6857,7 +7383,7 @@ func (x *EndedConnections) String() string {
 func (*EndedConnections) ProtoMessage() {}
 
 func (x *EndedConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[72]
+	mi := &file_agent_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6870,7 +7396,7 @@ func (x *EndedConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedConnections.ProtoReflect.Descriptor instead.
 func (*EndedConnections) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{72}
+	return file_agent_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *EndedConnections) GetPeriod() *durationpb.Duration {
@@ -6909,7 +7435,7 @@ type ClientOutcome struct {
 
 func (x *ClientOutcome) Reset() {
 	*x = ClientOutcome{}
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6921,7 +7447,7 @@ func (x *ClientOutcome) String() string {
 func (*ClientOutcome) ProtoMessage() {}
 
 func (x *ClientOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[73]
+	mi := &file_agent_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6934,7 +7460,7 @@ func (x *ClientOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientOutcome.ProtoReflect.Descriptor instead.
 func (*ClientOutcome) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{73}
+	return file_agent_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ClientOutcome) GetClient() string {
@@ -7014,7 +7540,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7026,7 +7552,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[74]
+	mi := &file_agent_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7039,7 +7565,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{74}
+	return file_agent_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Session) GetId() uint64 {
@@ -7142,7 +7668,7 @@ type Blocking struct {
 
 func (x *Blocking) Reset() {
 	*x = Blocking{}
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7154,7 +7680,7 @@ func (x *Blocking) String() string {
 func (*Blocking) ProtoMessage() {}
 
 func (x *Blocking) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[75]
+	mi := &file_agent_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7167,7 +7693,7 @@ func (x *Blocking) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocking.ProtoReflect.Descriptor instead.
 func (*Blocking) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{75}
+	return file_agent_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Blocking) GetTime() *timestamppb.Timestamp {
@@ -7211,7 +7737,7 @@ type ChainLink struct {
 
 func (x *ChainLink) Reset() {
 	*x = ChainLink{}
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7223,7 +7749,7 @@ func (x *ChainLink) String() string {
 func (*ChainLink) ProtoMessage() {}
 
 func (x *ChainLink) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[76]
+	mi := &file_agent_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7236,7 +7762,7 @@ func (x *ChainLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChainLink.ProtoReflect.Descriptor instead.
 func (*ChainLink) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{76}
+	return file_agent_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ChainLink) GetSession() *Session {
@@ -7277,7 +7803,7 @@ type SessionLoad struct {
 
 func (x *SessionLoad) Reset() {
 	*x = SessionLoad{}
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7289,7 +7815,7 @@ func (x *SessionLoad) String() string {
 func (*SessionLoad) ProtoMessage() {}
 
 func (x *SessionLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[77]
+	mi := &file_agent_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7302,7 +7828,7 @@ func (x *SessionLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionLoad.ProtoReflect.Descriptor instead.
 func (*SessionLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{77}
+	return file_agent_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SessionLoad) GetDimension() string {
@@ -7351,7 +7877,7 @@ type RecordsRequest struct {
 
 func (x *RecordsRequest) Reset() {
 	*x = RecordsRequest{}
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7363,7 +7889,7 @@ func (x *RecordsRequest) String() string {
 func (*RecordsRequest) ProtoMessage() {}
 
 func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[78]
+	mi := &file_agent_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7376,7 +7902,7 @@ func (x *RecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordsRequest.ProtoReflect.Descriptor instead.
 func (*RecordsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{78}
+	return file_agent_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RecordsRequest) GetInstance() string {
@@ -7437,10 +7963,10 @@ type Record struct {
 	// lost is the number of records that this client has missed since the previous one.
 	Lost uint64 `protobuf:"varint,21,opt,name=lost,proto3" json:"lost,omitempty"`
 	// class is the type of a statement, even if kind is "slow" or "failed": "read", "write", "ddl", "privilege", or
-	// "statement" (another or an unknown type). It is empty for sessions, and from older agents.
+	// "statement" (another or an unknown type). It is empty for sessions.
 	Class string `protobuf:"bytes,22,opt,name=class,proto3" json:"class,omitempty"`
 	// number increases with each record, not always by one. It is valid within one run, which changes when the agent
-	// restarts. Older agents send neither field.
+	// restarts.
 	Number uint64 `protobuf:"varint,23,opt,name=number,proto3" json:"number,omitempty"`
 	Run    uint64 `protobuf:"varint,24,opt,name=run,proto3" json:"run,omitempty"`
 	// statements is the number of statements in the request, if there were several, as in a PostgreSQL batch or a Redis
@@ -7475,7 +8001,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7487,7 +8013,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[79]
+	mi := &file_agent_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7500,7 +8026,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{79}
+	return file_agent_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Record) GetTime() *timestamppb.Timestamp {
@@ -7785,7 +8311,7 @@ type Resources struct {
 
 func (x *Resources) Reset() {
 	*x = Resources{}
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7797,7 +8323,7 @@ func (x *Resources) String() string {
 func (*Resources) ProtoMessage() {}
 
 func (x *Resources) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[80]
+	mi := &file_agent_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7810,7 +8336,7 @@ func (x *Resources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resources.ProtoReflect.Descriptor instead.
 func (*Resources) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{80}
+	return file_agent_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Resources) GetCpuMillicores() int64 {
@@ -7916,7 +8442,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7928,7 +8454,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[81]
+	mi := &file_agent_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7941,7 +8467,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{81}
+	return file_agent_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Operation) GetName() string {
@@ -7998,7 +8524,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_agent_proto_msgTypes[82]
+	mi := &file_agent_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8010,7 +8536,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[82]
+	mi := &file_agent_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8023,7 +8549,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{82}
+	return file_agent_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Fault) GetUid() string {
@@ -8135,7 +8661,7 @@ type Capability struct {
 
 func (x *Capability) Reset() {
 	*x = Capability{}
-	mi := &file_agent_proto_msgTypes[83]
+	mi := &file_agent_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8147,7 +8673,7 @@ func (x *Capability) String() string {
 func (*Capability) ProtoMessage() {}
 
 func (x *Capability) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[83]
+	mi := &file_agent_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8160,7 +8686,7 @@ func (x *Capability) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capability.ProtoReflect.Descriptor instead.
 func (*Capability) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{83}
+	return file_agent_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Capability) GetName() string {
@@ -8195,7 +8721,7 @@ type Collector struct {
 
 func (x *Collector) Reset() {
 	*x = Collector{}
-	mi := &file_agent_proto_msgTypes[84]
+	mi := &file_agent_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8207,7 +8733,7 @@ func (x *Collector) String() string {
 func (*Collector) ProtoMessage() {}
 
 func (x *Collector) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[84]
+	mi := &file_agent_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8220,7 +8746,7 @@ func (x *Collector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Collector.ProtoReflect.Descriptor instead.
 func (*Collector) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{84}
+	return file_agent_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Collector) GetName() string {
@@ -8271,7 +8797,7 @@ type NumaNode struct {
 
 func (x *NumaNode) Reset() {
 	*x = NumaNode{}
-	mi := &file_agent_proto_msgTypes[85]
+	mi := &file_agent_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8283,7 +8809,7 @@ func (x *NumaNode) String() string {
 func (*NumaNode) ProtoMessage() {}
 
 func (x *NumaNode) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[85]
+	mi := &file_agent_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8296,7 +8822,7 @@ func (x *NumaNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumaNode.ProtoReflect.Descriptor instead.
 func (*NumaNode) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{85}
+	return file_agent_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *NumaNode) GetId() int32 {
@@ -8396,7 +8922,7 @@ type HugePages struct {
 
 func (x *HugePages) Reset() {
 	*x = HugePages{}
-	mi := &file_agent_proto_msgTypes[86]
+	mi := &file_agent_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8408,7 +8934,7 @@ func (x *HugePages) String() string {
 func (*HugePages) ProtoMessage() {}
 
 func (x *HugePages) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[86]
+	mi := &file_agent_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8421,7 +8947,7 @@ func (x *HugePages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HugePages.ProtoReflect.Descriptor instead.
 func (*HugePages) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{86}
+	return file_agent_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *HugePages) GetPageBytes() int64 {
@@ -8457,7 +8983,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_agent_proto_msgTypes[87]
+	mi := &file_agent_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8469,7 +8995,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[87]
+	mi := &file_agent_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8482,7 +9008,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{87}
+	return file_agent_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Probe) GetMode() string {
@@ -8518,7 +9044,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_agent_proto_msgTypes[88]
+	mi := &file_agent_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8530,7 +9056,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[88]
+	mi := &file_agent_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8543,7 +9069,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{88}
+	return file_agent_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CountersRequest) GetInstance() string {
@@ -8574,7 +9100,7 @@ type CountersReply struct {
 
 func (x *CountersReply) Reset() {
 	*x = CountersReply{}
-	mi := &file_agent_proto_msgTypes[89]
+	mi := &file_agent_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8586,7 +9112,7 @@ func (x *CountersReply) String() string {
 func (*CountersReply) ProtoMessage() {}
 
 func (x *CountersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[89]
+	mi := &file_agent_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8599,7 +9125,7 @@ func (x *CountersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersReply.ProtoReflect.Descriptor instead.
 func (*CountersReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{89}
+	return file_agent_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CountersReply) GetTime() *timestamppb.Timestamp {
@@ -8671,9 +9197,8 @@ type Counters struct {
 	SeenBytes   uint64                          `protobuf:"varint,26,opt,name=seen_bytes,json=seenBytes,proto3" json:"seen_bytes,omitempty"`
 	SocketBytes uint64                          `protobuf:"varint,27,opt,name=socket_bytes,json=socketBytes,proto3" json:"socket_bytes,omitempty"`
 	Lately      *CountedLately                  `protobuf:"bytes,28,opt,name=lately,proto3" json:"lately,omitempty"`
-	// unread is absent from older agents.
-	Unread  *Unread             `protobuf:"bytes,29,opt,name=unread,proto3" json:"unread,omitempty"`
-	Running []*RunningStatement `protobuf:"bytes,30,rep,name=running,proto3" json:"running,omitempty"`
+	Unread      *Unread                         `protobuf:"bytes,29,opt,name=unread,proto3" json:"unread,omitempty"`
+	Running     []*RunningStatement             `protobuf:"bytes,30,rep,name=running,proto3" json:"running,omitempty"`
 	// tls_share is the fraction of time in which text inside TLS is read, if it is sampled; otherwise 0.
 	TlsShare  float64            `protobuf:"fixed64,31,opt,name=tls_share,json=tlsShare,proto3" json:"tls_share,omitempty"`
 	Templates []*CountedTemplate `protobuf:"bytes,40,rep,name=templates,proto3" json:"templates,omitempty"`
@@ -8685,7 +9210,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_agent_proto_msgTypes[90]
+	mi := &file_agent_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8697,7 +9222,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[90]
+	mi := &file_agent_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8710,7 +9235,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{90}
+	return file_agent_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Counters) GetId() string {
@@ -8964,7 +9489,7 @@ type CountedTemplate struct {
 
 func (x *CountedTemplate) Reset() {
 	*x = CountedTemplate{}
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8976,7 +9501,7 @@ func (x *CountedTemplate) String() string {
 func (*CountedTemplate) ProtoMessage() {}
 
 func (x *CountedTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[91]
+	mi := &file_agent_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8989,7 +9514,7 @@ func (x *CountedTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedTemplate.ProtoReflect.Descriptor instead.
 func (*CountedTemplate) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{91}
+	return file_agent_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *CountedTemplate) GetId() string {
@@ -9070,7 +9595,7 @@ type CountedStep struct {
 
 func (x *CountedStep) Reset() {
 	*x = CountedStep{}
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9082,7 +9607,7 @@ func (x *CountedStep) String() string {
 func (*CountedStep) ProtoMessage() {}
 
 func (x *CountedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[92]
+	mi := &file_agent_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9095,7 +9620,7 @@ func (x *CountedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedStep.ProtoReflect.Descriptor instead.
 func (*CountedStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{92}
+	return file_agent_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *CountedStep) GetDigest() string {
@@ -9146,7 +9671,7 @@ type CountedLately struct {
 
 func (x *CountedLately) Reset() {
 	*x = CountedLately{}
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9158,7 +9683,7 @@ func (x *CountedLately) String() string {
 func (*CountedLately) ProtoMessage() {}
 
 func (x *CountedLately) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[93]
+	mi := &file_agent_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9171,7 +9696,7 @@ func (x *CountedLately) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLately.ProtoReflect.Descriptor instead.
 func (*CountedLately) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{93}
+	return file_agent_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *CountedLately) GetLength() *durationpb.Duration {
@@ -9207,7 +9732,7 @@ type CountedCalls struct {
 	Batched   uint64     `protobuf:"varint,6,opt,name=batched,proto3" json:"batched,omitempty"`
 	Abandoned uint64     `protobuf:"varint,7,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
 	TimeSplit *TimeSplit `protobuf:"bytes,8,opt,name=time_split,json=timeSplit,proto3" json:"time_split,omitempty"`
-	// load is like time_split, but includes statements in progress. Older agents omit it.
+	// load is like time_split, but includes statements in progress.
 	Load          *TimeSplit `protobuf:"bytes,9,opt,name=load,proto3" json:"load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9215,7 +9740,7 @@ type CountedCalls struct {
 
 func (x *CountedCalls) Reset() {
 	*x = CountedCalls{}
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9227,7 +9752,7 @@ func (x *CountedCalls) String() string {
 func (*CountedCalls) ProtoMessage() {}
 
 func (x *CountedCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[94]
+	mi := &file_agent_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9240,7 +9765,7 @@ func (x *CountedCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedCalls.ProtoReflect.Descriptor instead.
 func (*CountedCalls) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{94}
+	return file_agent_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *CountedCalls) GetCalls() uint64 {
@@ -9317,7 +9842,7 @@ type CountedHistogram struct {
 
 func (x *CountedHistogram) Reset() {
 	*x = CountedHistogram{}
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9329,7 +9854,7 @@ func (x *CountedHistogram) String() string {
 func (*CountedHistogram) ProtoMessage() {}
 
 func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[95]
+	mi := &file_agent_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9342,7 +9867,7 @@ func (x *CountedHistogram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedHistogram.ProtoReflect.Descriptor instead.
 func (*CountedHistogram) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{95}
+	return file_agent_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *CountedHistogram) GetSchema() int32 {
@@ -9371,7 +9896,7 @@ type CountedDigest struct {
 
 func (x *CountedDigest) Reset() {
 	*x = CountedDigest{}
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9383,7 +9908,7 @@ func (x *CountedDigest) String() string {
 func (*CountedDigest) ProtoMessage() {}
 
 func (x *CountedDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[96]
+	mi := &file_agent_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9396,7 +9921,7 @@ func (x *CountedDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedDigest.ProtoReflect.Descriptor instead.
 func (*CountedDigest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{96}
+	return file_agent_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CountedDigest) GetId() string {
@@ -9438,7 +9963,7 @@ type CountedLatency struct {
 
 func (x *CountedLatency) Reset() {
 	*x = CountedLatency{}
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9450,7 +9975,7 @@ func (x *CountedLatency) String() string {
 func (*CountedLatency) ProtoMessage() {}
 
 func (x *CountedLatency) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[97]
+	mi := &file_agent_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9463,7 +9988,7 @@ func (x *CountedLatency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedLatency.ProtoReflect.Descriptor instead.
 func (*CountedLatency) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{97}
+	return file_agent_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CountedLatency) GetCount() uint64 {
@@ -9497,7 +10022,7 @@ type CountedReplication struct {
 
 func (x *CountedReplication) Reset() {
 	*x = CountedReplication{}
-	mi := &file_agent_proto_msgTypes[98]
+	mi := &file_agent_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9509,7 +10034,7 @@ func (x *CountedReplication) String() string {
 func (*CountedReplication) ProtoMessage() {}
 
 func (x *CountedReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[98]
+	mi := &file_agent_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9522,7 +10047,7 @@ func (x *CountedReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedReplication.ProtoReflect.Descriptor instead.
 func (*CountedReplication) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{98}
+	return file_agent_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CountedReplication) GetDelay() *durationpb.Duration {
@@ -9551,7 +10076,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_agent_proto_msgTypes[99]
+	mi := &file_agent_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9563,7 +10088,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[99]
+	mi := &file_agent_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9576,7 +10101,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{99}
+	return file_agent_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ExplainRequest) GetInstance() string {
@@ -9612,15 +10137,17 @@ type ExplainReply struct {
 	Changes []*RecordedChange `protobuf:"bytes,10,rep,name=changes,proto3" json:"changes,omitempty"`
 	// for_kubectl is true if not_measured names no command that needs a shell on the node.
 	ForKubectl bool `protobuf:"varint,11,opt,name=for_kubectl,json=forKubectl,proto3" json:"for_kubectl,omitempty"`
-	// verdict is that of the present if the window ends now, and otherwise of the window. An older agent sends none.
-	Verdict       *Verdict `protobuf:"bytes,12,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	// verdict is that of the present if the window ends now, and otherwise of the window.
+	Verdict *Verdict `protobuf:"bytes,12,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	// widened is true if from and to include more than the requested window, because only longer intervals are left.
+	Widened       bool `protobuf:"varint,13,opt,name=widened,proto3" json:"widened,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_agent_proto_msgTypes[100]
+	mi := &file_agent_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9632,7 +10159,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[100]
+	mi := &file_agent_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9645,7 +10172,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{100}
+	return file_agent_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ExplainReply) GetInstance() string {
@@ -9732,6 +10259,13 @@ func (x *ExplainReply) GetVerdict() *Verdict {
 	return nil
 }
 
+func (x *ExplainReply) GetWidened() bool {
+	if x != nil {
+		return x.Widened
+	}
+	return false
+}
+
 type Finding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -9759,18 +10293,20 @@ type Finding struct {
 	Unexplained float64 `protobuf:"fixed64,13,opt,name=unexplained,proto3" json:"unexplained,omitempty"`
 	// harm is the share, 0 to 1, of the usual work that fails, is late or is missing.
 	Harm float64 `protobuf:"fixed64,14,opt,name=harm,proto3" json:"harm,omitempty"`
-	// advice is the structured form of next. Up to v0.6.0, agents sent and stored only the texts, with commands for the
-	// node.
+	// advice is the structured form of next. A stored incident can lack it.
 	Advice []*AdviceStep `protobuf:"bytes,15,rep,name=advice,proto3" json:"advice,omitempty"`
 	// chain_lines is the number of lines at the start of evidence that describe the chain of a lock wait.
-	ChainLines    uint32 `protobuf:"varint,16,opt,name=chain_lines,json=chainLines,proto3" json:"chain_lines,omitempty"`
+	ChainLines uint32 `protobuf:"varint,16,opt,name=chain_lines,json=chainLines,proto3" json:"chain_lines,omitempty"`
+	// recovered is set only in a Diagnosis. It is when the problem ended. The finding's alert continues until it has an
+	// until, so that it cannot flap.
+	Recovered     *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=recovered,proto3" json:"recovered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_proto_msgTypes[101]
+	mi := &file_agent_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9782,7 +10318,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[101]
+	mi := &file_agent_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9795,7 +10331,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{101}
+	return file_agent_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Finding) GetKind() string {
@@ -9917,6 +10453,13 @@ func (x *Finding) GetChainLines() uint32 {
 	return 0
 }
 
+func (x *Finding) GetRecovered() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Recovered
+	}
+	return nil
+}
+
 // FindingCause specifies which kind of holder occupies which resource. It names no user, client or pod.
 type FindingCause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9928,7 +10471,7 @@ type FindingCause struct {
 
 func (x *FindingCause) Reset() {
 	*x = FindingCause{}
-	mi := &file_agent_proto_msgTypes[102]
+	mi := &file_agent_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9940,7 +10483,7 @@ func (x *FindingCause) String() string {
 func (*FindingCause) ProtoMessage() {}
 
 func (x *FindingCause) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[102]
+	mi := &file_agent_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9953,7 +10496,7 @@ func (x *FindingCause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindingCause.ProtoReflect.Descriptor instead.
 func (*FindingCause) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{102}
+	return file_agent_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *FindingCause) GetHolder() string {
@@ -9983,7 +10526,7 @@ type AdviceStep struct {
 
 func (x *AdviceStep) Reset() {
 	*x = AdviceStep{}
-	mi := &file_agent_proto_msgTypes[103]
+	mi := &file_agent_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9995,7 +10538,7 @@ func (x *AdviceStep) String() string {
 func (*AdviceStep) ProtoMessage() {}
 
 func (x *AdviceStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[103]
+	mi := &file_agent_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10008,7 +10551,7 @@ func (x *AdviceStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviceStep.ProtoReflect.Descriptor instead.
 func (*AdviceStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{103}
+	return file_agent_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *AdviceStep) GetAction() string {
@@ -10034,8 +10577,7 @@ type Diagnosis struct {
 	// leading is the kind that the diagnosis ranks first.
 	Leading string `protobuf:"bytes,2,opt,name=leading,proto3" json:"leading,omitempty"`
 	// silenced has the kinds of the active findings that the policy silences.
-	Silenced []string `protobuf:"bytes,3,rep,name=silenced,proto3" json:"silenced,omitempty"`
-	// verdict is absent from an older agent's status.
+	Silenced      []string `protobuf:"bytes,3,rep,name=silenced,proto3" json:"silenced,omitempty"`
 	Verdict       *Verdict `protobuf:"bytes,4,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -10043,7 +10585,7 @@ type Diagnosis struct {
 
 func (x *Diagnosis) Reset() {
 	*x = Diagnosis{}
-	mi := &file_agent_proto_msgTypes[104]
+	mi := &file_agent_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10055,7 +10597,7 @@ func (x *Diagnosis) String() string {
 func (*Diagnosis) ProtoMessage() {}
 
 func (x *Diagnosis) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[104]
+	mi := &file_agent_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10068,7 +10610,7 @@ func (x *Diagnosis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Diagnosis.ProtoReflect.Descriptor instead.
 func (*Diagnosis) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{104}
+	return file_agent_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Diagnosis) GetFindings() []*Finding {
@@ -10118,7 +10660,7 @@ type Verdict struct {
 
 func (x *Verdict) Reset() {
 	*x = Verdict{}
-	mi := &file_agent_proto_msgTypes[105]
+	mi := &file_agent_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10130,7 +10672,7 @@ func (x *Verdict) String() string {
 func (*Verdict) ProtoMessage() {}
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[105]
+	mi := &file_agent_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10143,7 +10685,7 @@ func (x *Verdict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Verdict.ProtoReflect.Descriptor instead.
 func (*Verdict) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{105}
+	return file_agent_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Verdict) GetValue() string {
@@ -10197,7 +10739,7 @@ type FindingRule struct {
 
 func (x *FindingRule) Reset() {
 	*x = FindingRule{}
-	mi := &file_agent_proto_msgTypes[106]
+	mi := &file_agent_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10209,7 +10751,7 @@ func (x *FindingRule) String() string {
 func (*FindingRule) ProtoMessage() {}
 
 func (x *FindingRule) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[106]
+	mi := &file_agent_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10222,7 +10764,7 @@ func (x *FindingRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindingRule.ProtoReflect.Descriptor instead.
 func (*FindingRule) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{106}
+	return file_agent_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *FindingRule) GetKind() string {
@@ -10275,7 +10817,7 @@ type Alerting struct {
 
 func (x *Alerting) Reset() {
 	*x = Alerting{}
-	mi := &file_agent_proto_msgTypes[107]
+	mi := &file_agent_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10287,7 +10829,7 @@ func (x *Alerting) String() string {
 func (*Alerting) ProtoMessage() {}
 
 func (x *Alerting) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[107]
+	mi := &file_agent_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10300,7 +10842,7 @@ func (x *Alerting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alerting.ProtoReflect.Descriptor instead.
 func (*Alerting) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{107}
+	return file_agent_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Alerting) GetGrade() string {
@@ -10344,7 +10886,7 @@ type AlertThresholds struct {
 
 func (x *AlertThresholds) Reset() {
 	*x = AlertThresholds{}
-	mi := &file_agent_proto_msgTypes[108]
+	mi := &file_agent_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10356,7 +10898,7 @@ func (x *AlertThresholds) String() string {
 func (*AlertThresholds) ProtoMessage() {}
 
 func (x *AlertThresholds) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[108]
+	mi := &file_agent_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10369,7 +10911,7 @@ func (x *AlertThresholds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertThresholds.ProtoReflect.Descriptor instead.
 func (*AlertThresholds) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{108}
+	return file_agent_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *AlertThresholds) GetCpu() float64 {
@@ -10432,7 +10974,7 @@ type DiagnoseRequest struct {
 
 func (x *DiagnoseRequest) Reset() {
 	*x = DiagnoseRequest{}
-	mi := &file_agent_proto_msgTypes[109]
+	mi := &file_agent_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10444,7 +10986,7 @@ func (x *DiagnoseRequest) String() string {
 func (*DiagnoseRequest) ProtoMessage() {}
 
 func (x *DiagnoseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[109]
+	mi := &file_agent_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10457,7 +10999,7 @@ func (x *DiagnoseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseRequest.ProtoReflect.Descriptor instead.
 func (*DiagnoseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{109}
+	return file_agent_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DiagnoseRequest) GetNamespace() string {
@@ -10561,11 +11103,10 @@ type DiagnoseReply struct {
 	Counters *CountersReply `protobuf:"bytes,4,opt,name=counters,proto3" json:"counters,omitempty"`
 	// counters_before is set if counters were requested with until. The difference between both covers the window.
 	CountersBefore *CountersReply `protobuf:"bytes,5,opt,name=counters_before,json=countersBefore,proto3" json:"counters_before,omitempty"`
-	// incidents is absent from older agents.
-	Incidents *Incidents `protobuf:"bytes,6,opt,name=incidents,proto3" json:"incidents,omitempty"`
+	Incidents      *Incidents     `protobuf:"bytes,6,opt,name=incidents,proto3" json:"incidents,omitempty"`
 	// load is that of the window. It also has the dimension "wait".
 	Load []*SessionLoad `protobuf:"bytes,7,rep,name=load,proto3" json:"load,omitempty"`
-	// detail confirms DiagnoseRequest.detail, which older agents ignore.
+	// detail confirms DiagnoseRequest.detail.
 	Detail       bool               `protobuf:"varint,120,opt,name=detail,proto3" json:"detail,omitempty"`
 	Transactions []*TransactionLoad `protobuf:"bytes,121,rep,name=transactions,proto3" json:"transactions,omitempty"`
 	// ended covers the window. It is set only with detail.
@@ -10578,7 +11119,7 @@ type DiagnoseReply struct {
 
 func (x *DiagnoseReply) Reset() {
 	*x = DiagnoseReply{}
-	mi := &file_agent_proto_msgTypes[110]
+	mi := &file_agent_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10590,7 +11131,7 @@ func (x *DiagnoseReply) String() string {
 func (*DiagnoseReply) ProtoMessage() {}
 
 func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[110]
+	mi := &file_agent_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10603,7 +11144,7 @@ func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseReply.ProtoReflect.Descriptor instead.
 func (*DiagnoseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{110}
+	return file_agent_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *DiagnoseReply) GetExplain() *ExplainReply {
@@ -10700,7 +11241,7 @@ type TransactionLoad struct {
 
 func (x *TransactionLoad) Reset() {
 	*x = TransactionLoad{}
-	mi := &file_agent_proto_msgTypes[111]
+	mi := &file_agent_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10712,7 +11253,7 @@ func (x *TransactionLoad) String() string {
 func (*TransactionLoad) ProtoMessage() {}
 
 func (x *TransactionLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[111]
+	mi := &file_agent_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10725,7 +11266,7 @@ func (x *TransactionLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionLoad.ProtoReflect.Descriptor instead.
 func (*TransactionLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{111}
+	return file_agent_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *TransactionLoad) GetStatements() []string {
@@ -10785,7 +11326,7 @@ type Incidents struct {
 
 func (x *Incidents) Reset() {
 	*x = Incidents{}
-	mi := &file_agent_proto_msgTypes[112]
+	mi := &file_agent_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10797,7 +11338,7 @@ func (x *Incidents) String() string {
 func (*Incidents) ProtoMessage() {}
 
 func (x *Incidents) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[112]
+	mi := &file_agent_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10810,7 +11351,7 @@ func (x *Incidents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incidents.ProtoReflect.Descriptor instead.
 func (*Incidents) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{112}
+	return file_agent_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Incidents) GetItems() []*Incident {
@@ -10844,7 +11385,7 @@ type Incident struct {
 
 func (x *Incident) Reset() {
 	*x = Incident{}
-	mi := &file_agent_proto_msgTypes[113]
+	mi := &file_agent_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10856,7 +11397,7 @@ func (x *Incident) String() string {
 func (*Incident) ProtoMessage() {}
 
 func (x *Incident) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[113]
+	mi := &file_agent_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10869,7 +11410,7 @@ func (x *Incident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incident.ProtoReflect.Descriptor instead.
 func (*Incident) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{113}
+	return file_agent_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Incident) GetFinding() *Finding {
@@ -10899,7 +11440,7 @@ type RecordedChange struct {
 
 func (x *RecordedChange) Reset() {
 	*x = RecordedChange{}
-	mi := &file_agent_proto_msgTypes[114]
+	mi := &file_agent_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10911,7 +11452,7 @@ func (x *RecordedChange) String() string {
 func (*RecordedChange) ProtoMessage() {}
 
 func (x *RecordedChange) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[114]
+	mi := &file_agent_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10924,7 +11465,7 @@ func (x *RecordedChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedChange.ProtoReflect.Descriptor instead.
 func (*RecordedChange) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{114}
+	return file_agent_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RecordedChange) GetTime() *timestamppb.Timestamp {
@@ -10966,7 +11507,7 @@ type FormerInstance struct {
 
 func (x *FormerInstance) Reset() {
 	*x = FormerInstance{}
-	mi := &file_agent_proto_msgTypes[115]
+	mi := &file_agent_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10978,7 +11519,7 @@ func (x *FormerInstance) String() string {
 func (*FormerInstance) ProtoMessage() {}
 
 func (x *FormerInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[115]
+	mi := &file_agent_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10991,7 +11532,7 @@ func (x *FormerInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerInstance.ProtoReflect.Descriptor instead.
 func (*FormerInstance) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{115}
+	return file_agent_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *FormerInstance) GetId() string {
@@ -11061,7 +11602,7 @@ type DigestLoad struct {
 
 func (x *DigestLoad) Reset() {
 	*x = DigestLoad{}
-	mi := &file_agent_proto_msgTypes[116]
+	mi := &file_agent_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11073,7 +11614,7 @@ func (x *DigestLoad) String() string {
 func (*DigestLoad) ProtoMessage() {}
 
 func (x *DigestLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[116]
+	mi := &file_agent_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11086,7 +11627,7 @@ func (x *DigestLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestLoad.ProtoReflect.Descriptor instead.
 func (*DigestLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{116}
+	return file_agent_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *DigestLoad) GetId() string {
@@ -11169,7 +11710,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[117]
+	mi := &file_agent_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11181,7 +11722,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[117]
+	mi := &file_agent_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11194,7 +11735,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{117}
+	return file_agent_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -11220,7 +11761,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[118]
+	mi := &file_agent_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11232,7 +11773,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[118]
+	mi := &file_agent_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11245,7 +11786,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{118}
+	return file_agent_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -11312,7 +11853,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[119]
+	mi := &file_agent_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11324,7 +11865,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[119]
+	mi := &file_agent_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11337,7 +11878,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{119}
+	return file_agent_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -11376,7 +11917,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[120]
+	mi := &file_agent_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11388,7 +11929,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[120]
+	mi := &file_agent_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11401,7 +11942,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{120}
+	return file_agent_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -11447,7 +11988,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[121]
+	mi := &file_agent_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11459,7 +12000,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[121]
+	mi := &file_agent_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11472,7 +12013,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{121}
+	return file_agent_proto_rawDescGZIP(), []int{127}
 }
 
 // PlanReply lists moves to perform in order, one at a time. Request a new plan after each move.
@@ -11485,7 +12026,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[122]
+	mi := &file_agent_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11497,7 +12038,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[122]
+	mi := &file_agent_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11510,7 +12051,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{122}
+	return file_agent_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -11529,8 +12070,7 @@ type PlannedMove struct {
 	To   int32  `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`
 	// gain describes the benefit of the move.
 	Gain string `protobuf:"bytes,4,opt,name=gain,proto3" json:"gain,omitempty"`
-	// bytes is the amount of memory that would be copied, and takes the estimated duration. Older agents omit takes until
-	// they have measured a migration.
+	// bytes is the amount of memory that would be copied, and takes the estimated duration.
 	Bytes int64                `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Takes *durationpb.Duration `protobuf:"bytes,6,opt,name=takes,proto3" json:"takes,omitempty"`
 	// node_pool is the NodePool that performs the move automatically. It is empty if a user must request the move.
@@ -11546,7 +12086,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[123]
+	mi := &file_agent_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11558,7 +12098,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[123]
+	mi := &file_agent_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11571,7 +12111,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{123}
+	return file_agent_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -11656,7 +12196,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[124]
+	mi := &file_agent_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11668,7 +12208,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[124]
+	mi := &file_agent_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11681,7 +12221,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{124}
+	return file_agent_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -11713,7 +12253,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[125]
+	mi := &file_agent_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11725,7 +12265,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[125]
+	mi := &file_agent_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11738,7 +12278,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{125}
+	return file_agent_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -11790,7 +12330,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[126]
+	mi := &file_agent_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11802,7 +12342,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[126]
+	mi := &file_agent_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11815,7 +12355,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{126}
+	return file_agent_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -11856,7 +12396,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[127]
+	mi := &file_agent_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11868,7 +12408,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[127]
+	mi := &file_agent_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11881,7 +12421,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{127}
+	return file_agent_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -11918,7 +12458,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[128]
+	mi := &file_agent_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11930,7 +12470,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[128]
+	mi := &file_agent_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11943,7 +12483,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{128}
+	return file_agent_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Advice) GetInstance() string {
@@ -12016,7 +12556,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[129]
+	mi := &file_agent_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12028,7 +12568,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[129]
+	mi := &file_agent_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12041,7 +12581,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{129}
+	return file_agent_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -12071,7 +12611,7 @@ type ReachReply struct {
 	Reached bool `protobuf:"varint,1,opt,name=reached,proto3" json:"reached,omitempty"`
 	// error is the reason why it does not.
 	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
-	// outcome is one of the Reach constants. It is empty from older agents.
+	// outcome is one of the Reach constants.
 	Outcome       string `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -12079,7 +12619,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[130]
+	mi := &file_agent_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12091,7 +12631,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[130]
+	mi := &file_agent_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12104,7 +12644,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{130}
+	return file_agent_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -12142,14 +12682,18 @@ type HistoryRequest struct {
 	// exact time of its promotion.
 	WatchPromotion *durationpb.Duration `protobuf:"bytes,20,opt,name=watch_promotion,json=watchPromotion,proto3" json:"watch_promotion,omitempty"`
 	// stores requests HistoryReply.stores from an instance of PD or TiDB, instead of its history.
-	Stores        bool `protobuf:"varint,110,opt,name=stores,proto3" json:"stores,omitempty"`
+	Stores bool `protobuf:"varint,110,opt,name=stores,proto3" json:"stores,omitempty"`
+	// persistence requests HistoryReply.persistence, instead of the history.
+	Persistence bool `protobuf:"varint,111,opt,name=persistence,proto3" json:"persistence,omitempty"`
+	// baseline requests HistoryReply.baseline for the time before until, instead of the history.
+	Baseline      bool `protobuf:"varint,21,opt,name=baseline,proto3" json:"baseline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[131]
+	mi := &file_agent_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12161,7 +12705,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[131]
+	mi := &file_agent_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12174,7 +12718,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{131}
+	return file_agent_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -12219,6 +12763,20 @@ func (x *HistoryRequest) GetStores() bool {
 	return false
 }
 
+func (x *HistoryRequest) GetPersistence() bool {
+	if x != nil {
+		return x.Persistence
+	}
+	return false
+}
+
+func (x *HistoryRequest) GetBaseline() bool {
+	if x != nil {
+		return x.Baseline
+	}
+	return false
+}
+
 // Workload contains what is needed to compare an instance with its gateways and its peers.
 type Workload struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -12242,7 +12800,7 @@ type Workload struct {
 
 func (x *Workload) Reset() {
 	*x = Workload{}
-	mi := &file_agent_proto_msgTypes[132]
+	mi := &file_agent_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12254,7 +12812,7 @@ func (x *Workload) String() string {
 func (*Workload) ProtoMessage() {}
 
 func (x *Workload) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[132]
+	mi := &file_agent_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12267,7 +12825,7 @@ func (x *Workload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Workload.ProtoReflect.Descriptor instead.
 func (*Workload) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{132}
+	return file_agent_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Workload) GetLength() *durationpb.Duration {
@@ -12339,7 +12897,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_agent_proto_msgTypes[133]
+	mi := &file_agent_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12351,7 +12909,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[133]
+	mi := &file_agent_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12364,7 +12922,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{133}
+	return file_agent_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Backend) GetAddress() string {
@@ -12409,7 +12967,7 @@ type Layers struct {
 
 func (x *Layers) Reset() {
 	*x = Layers{}
-	mi := &file_agent_proto_msgTypes[134]
+	mi := &file_agent_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12421,7 +12979,7 @@ func (x *Layers) String() string {
 func (*Layers) ProtoMessage() {}
 
 func (x *Layers) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[134]
+	mi := &file_agent_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12434,7 +12992,7 @@ func (x *Layers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Layers.ProtoReflect.Descriptor instead.
 func (*Layers) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{134}
+	return file_agent_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Layers) GetGateways() []*LayerMember {
@@ -12512,7 +13070,7 @@ type LayerStatement struct {
 
 func (x *LayerStatement) Reset() {
 	*x = LayerStatement{}
-	mi := &file_agent_proto_msgTypes[135]
+	mi := &file_agent_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12524,7 +13082,7 @@ func (x *LayerStatement) String() string {
 func (*LayerStatement) ProtoMessage() {}
 
 func (x *LayerStatement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[135]
+	mi := &file_agent_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12537,7 +13095,7 @@ func (x *LayerStatement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerStatement.ProtoReflect.Descriptor instead.
 func (*LayerStatement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{135}
+	return file_agent_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *LayerStatement) GetDigest() string {
@@ -12605,7 +13163,7 @@ type LayerMember struct {
 
 func (x *LayerMember) Reset() {
 	*x = LayerMember{}
-	mi := &file_agent_proto_msgTypes[136]
+	mi := &file_agent_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12617,7 +13175,7 @@ func (x *LayerMember) String() string {
 func (*LayerMember) ProtoMessage() {}
 
 func (x *LayerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[136]
+	mi := &file_agent_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12630,7 +13188,7 @@ func (x *LayerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerMember.ProtoReflect.Descriptor instead.
 func (*LayerMember) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{136}
+	return file_agent_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *LayerMember) GetName() string {
@@ -12683,17 +13241,21 @@ type HistoryReply struct {
 	Roles []*RoleStep `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
 	// probe is the current state of the active probe. It is absent if there is none, or if the instance has stopped.
 	Probe *Active `protobuf:"bytes,7,opt,name=probe,proto3" json:"probe,omitempty"`
-	// workload is absent unless it was requested, and from older agents.
+	// workload is absent unless it was requested.
 	Workload *Workload `protobuf:"bytes,90,opt,name=workload,proto3" json:"workload,omitempty"`
-	// stores is absent unless it was requested, and from older agents.
-	Stores        *Stores `protobuf:"bytes,110,opt,name=stores,proto3" json:"stores,omitempty"`
+	// stores is absent unless it was requested.
+	Stores *Stores `protobuf:"bytes,110,opt,name=stores,proto3" json:"stores,omitempty"`
+	// persistence is absent unless it was requested.
+	Persistence *Persistence `protobuf:"bytes,111,opt,name=persistence,proto3" json:"persistence,omitempty"`
+	// baseline is what was usual for the instance. Only agents read it. It has no names and no statement texts.
+	Baseline      []byte `protobuf:"bytes,8,opt,name=baseline,proto3" json:"baseline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[137]
+	mi := &file_agent_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12705,7 +13267,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[137]
+	mi := &file_agent_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12718,7 +13280,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{137}
+	return file_agent_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -12784,6 +13346,66 @@ func (x *HistoryReply) GetStores() *Stores {
 	return nil
 }
 
+func (x *HistoryReply) GetPersistence() *Persistence {
+	if x != nil {
+		return x.Persistence
+	}
+	return nil
+}
+
+func (x *HistoryReply) GetBaseline() []byte {
+	if x != nil {
+		return x.Baseline
+	}
+	return nil
+}
+
+// Persistence says whether a server would load its data again after a restart.
+type Persistence struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// doubt is empty if it would. Otherwise it is a clause with the reason.
+	Doubt         string `protobuf:"bytes,1,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Persistence) Reset() {
+	*x = Persistence{}
+	mi := &file_agent_proto_msgTypes[144]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Persistence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Persistence) ProtoMessage() {}
+
+func (x *Persistence) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[144]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Persistence.ProtoReflect.Descriptor instead.
+func (*Persistence) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{144}
+}
+
+func (x *Persistence) GetDoubt() string {
+	if x != nil {
+		return x.Doubt
+	}
+	return ""
+}
+
 // RoleStep is the state of a server, as found by active probes, from one time until the next step.
 type RoleStep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -12801,7 +13423,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[138]
+	mi := &file_agent_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12813,7 +13435,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[138]
+	mi := &file_agent_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12826,7 +13448,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{138}
+	return file_agent_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -12880,15 +13502,14 @@ type HistoryStep struct {
 	// waits has the wait times of the interval, with the keys of Counters.waits and "fsync".
 	Waits       map[string]*durationpb.Duration `protobuf:"bytes,14,rep,name=waits,proto3" json:"waits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Replication *CountedReplication             `protobuf:"bytes,15,opt,name=replication,proto3" json:"replication,omitempty"`
-	// unread is the part of calls that could not be read. Older agents omit it, so their errors may be incomplete.
-	Unread *Unread `protobuf:"bytes,16,opt,name=unread,proto3" json:"unread,omitempty"`
-	// peer_traffic is absent from older agents.
+	// unread is the part of calls that could not be read.
+	Unread      *Unread      `protobuf:"bytes,16,opt,name=unread,proto3" json:"unread,omitempty"`
 	PeerTraffic *PeerTraffic `protobuf:"bytes,17,opt,name=peer_traffic,json=peerTraffic,proto3" json:"peer_traffic,omitempty"`
 	// oldest_running is the highest age of an unfinished statement that was not waiting for its client.
 	OldestRunning *durationpb.Duration `protobuf:"bytes,18,opt,name=oldest_running,json=oldestRunning,proto3" json:"oldest_running,omitempty"`
 	// load is like time_split, but includes statements in progress. History sets it only if one has run for a second.
 	Load *TimeSplit `protobuf:"bytes,80,opt,name=load,proto3" json:"load,omitempty"`
-	// time_split is that of the statements that finished. It is absent from older agents, and so is abandoned.
+	// time_split is that of the statements that finished.
 	TimeSplit *TimeSplit `protobuf:"bytes,19,opt,name=time_split,json=timeSplit,proto3" json:"time_split,omitempty"`
 	Abandoned uint64     `protobuf:"varint,20,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
 	// These require DiagnoseRequest.detail. mean is absent if no call was timed.
@@ -12900,7 +13521,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[139]
+	mi := &file_agent_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12912,7 +13533,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[139]
+	mi := &file_agent_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12925,7 +13546,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{139}
+	return file_agent_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -13105,7 +13726,7 @@ type PeerTraffic struct {
 
 func (x *PeerTraffic) Reset() {
 	*x = PeerTraffic{}
-	mi := &file_agent_proto_msgTypes[140]
+	mi := &file_agent_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13117,7 +13738,7 @@ func (x *PeerTraffic) String() string {
 func (*PeerTraffic) ProtoMessage() {}
 
 func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[140]
+	mi := &file_agent_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13130,7 +13751,7 @@ func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTraffic.ProtoReflect.Descriptor instead.
 func (*PeerTraffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{140}
+	return file_agent_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *PeerTraffic) GetPolled() *durationpb.Duration {
@@ -13176,7 +13797,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_agent_proto_msgTypes[141]
+	mi := &file_agent_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13188,7 +13809,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[141]
+	mi := &file_agent_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13201,7 +13822,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{141}
+	return file_agent_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Peer) GetAddress() string {
@@ -13242,7 +13863,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[142]
+	mi := &file_agent_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13254,7 +13875,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[142]
+	mi := &file_agent_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13267,7 +13888,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{142}
+	return file_agent_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -13294,7 +13915,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[143]
+	mi := &file_agent_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13306,7 +13927,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[143]
+	mi := &file_agent_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13319,7 +13940,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{143}
+	return file_agent_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -13368,7 +13989,7 @@ type Unread struct {
 
 func (x *Unread) Reset() {
 	*x = Unread{}
-	mi := &file_agent_proto_msgTypes[144]
+	mi := &file_agent_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13380,7 +14001,7 @@ func (x *Unread) String() string {
 func (*Unread) ProtoMessage() {}
 
 func (x *Unread) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[144]
+	mi := &file_agent_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13393,7 +14014,7 @@ func (x *Unread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unread.ProtoReflect.Descriptor instead.
 func (*Unread) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{144}
+	return file_agent_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Unread) GetEncrypted() uint64 {
@@ -13435,7 +14056,7 @@ var File_agent_proto protoreflect.FileDescriptor
 
 const file_agent_proto_rawDesc = "" +
 	"\n" +
-	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x10inspection.proto\"\xcd\x06\n" +
+	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x10inspection.proto\"\xff\x06\n" +
 	"\fApplyRequest\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12;\n" +
@@ -13461,14 +14082,27 @@ const file_agent_proto_rawDesc = "" +
 	"\tabove_red\x18\x1e \x01(\bR\baboveRed\x12\x1d\n" +
 	"\n" +
 	"gives_back\x18\x1f \x01(\bR\tgivesBack\x12%\n" +
-	"\x0ebypass_kubelet\x18$ \x01(\bR\rbypassKubeletB\t\n" +
-	"\adesired\"\x86\x02\n" +
+	"\x0ebypass_kubelet\x18$ \x01(\bR\rbypassKubelet\x120\n" +
+	"\x14accept_unknown_cache\x18% \x01(\bR\x12acceptUnknownCacheB\t\n" +
+	"\adesired\"\xec\x02\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x128\n" +
 	"\tinstances\x18\x02 \x03(\v2\x1a.mooring.agent.v1.DeclaredR\tinstances\x12-\n" +
 	"\x05lines\x18\x03 \x01(\v2\x17.mooring.agent.v1.LinesR\x05lines\x12>\n" +
 	"\tisolation\x18\x04 \x01(\v2 .mooring.agent.v1.IsolationRulesR\tisolation\x12;\n" +
-	"\bgateways\x18\xaa\x01 \x03(\v2\x1e.mooring.agent.v1.GatewayTextsR\bgateways\"x\n" +
+	"\bgateways\x18\xaa\x01 \x03(\v2\x1e.mooring.agent.v1.GatewayTextsR\bgateways\x12<\n" +
+	"\tconflicts\x18\xdc\x01 \x03(\v2\x1d.mooring.agent.v1.PodPoliciesR\tconflicts\x12&\n" +
+	"\x0eunmatched_pods\x18\xdd\x01 \x03(\tR\runmatchedPods\"\xa8\x01\n" +
+	"\vPodPolicies\x12\x17\n" +
+	"\apod_uid\x18\x01 \x01(\tR\x06podUid\x12B\n" +
+	"\n" +
+	"statements\x18\x02 \x03(\v2\".mooring.agent.v1.StatementsPolicyR\n" +
+	"statements\x12<\n" +
+	"\bsessions\x18\x03 \x03(\v2 .mooring.agent.v1.SessionsPolicyR\bsessions\",\n" +
+	"\x0eMetricsRequest\x12\x1a\n" +
+	"\bprefixes\x18\x01 \x03(\tR\bprefixes\"\"\n" +
+	"\fMetricsReply\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\"x\n" +
 	"\fGatewayTexts\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x17\n" +
@@ -13564,7 +14198,7 @@ const file_agent_proto_rawDesc = "" +
 	"\vsocket_user\x18\a \x01(\tR\n" +
 	"socketUser\x12\x14\n" +
 	"\x05plans\x18\b \x01(\bR\x05plans\x12\x18\n" +
-	"\ainspect\x18\t \x01(\bR\ainspect\"\xce\x03\n" +
+	"\ainspect\x18\t \x01(\bR\ainspect\"\xa0\x05\n" +
 	"\x10StatementsPolicy\x12\x1f\n" +
 	"\vdigests_off\x18\x01 \x01(\bR\n" +
 	"digestsOff\x12\x10\n" +
@@ -13579,7 +14213,13 @@ const file_agent_proto_rawDesc = "" +
 	"\btag_keys\x18\xaa\x01 \x03(\tR\atagKeys\x12(\n" +
 	"\x0fleading_comment\x18\xab\x01 \x01(\tR\x0eleadingComment\x12=\n" +
 	"\vaudit_rules\x18\xac\x01 \x03(\v2\x1b.mooring.agent.v1.AuditRuleR\n" +
-	"auditRules\"\x9e\x01\n" +
+	"auditRules\x12 \n" +
+	"\vtop_omitted\x18\xdc\x01 \x01(\bR\n" +
+	"topOmitted\x12\"\n" +
+	"\fslow_omitted\x18\xdd\x01 \x01(\bR\vslowOmitted\x12\"\n" +
+	"\ftext_omitted\x18\xde\x01 \x01(\bR\vtextOmitted\x12$\n" +
+	"\raudit_omitted\x18\xdf\x01 \x01(\bR\fauditOmitted\x12@\n" +
+	"\x1cfold_numbered_tables_omitted\x18\xe0\x01 \x01(\bR\x19foldNumberedTablesOmitted\"\x9e\x01\n" +
 	"\tAuditRule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tables\x18\x02 \x03(\tR\x06tables\x12\x16\n" +
@@ -13653,11 +14293,11 @@ const file_agent_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
 	"size_bytes\x18\x03 \x01(\x03R\tsizeBytes\x120\n" +
-	"\x06demand\x18\x04 \x01(\v2\x18.mooring.agent.v1.DemandR\x06demand\"\xee\x01\n" +
+	"\x06demand\x18\x04 \x01(\v2\x18.mooring.agent.v1.DemandR\x06demand\"\x81\x02\n" +
 	"\tRejection\x12:\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\".mooring.agent.v1.Rejection.ReasonR\x06reason\x12\x1d\n" +
 	"\n" +
-	"cli_advice\x18\x02 \x01(\tR\tcliAdvice\"\x85\x01\n" +
+	"cli_advice\x18\x02 \x01(\tR\tcliAdvice\"\x98\x01\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eABOVE_RED_LINE\x10\x01\x12\x0e\n" +
@@ -13666,11 +14306,12 @@ const file_agent_proto_rawDesc = "" +
 	"\x0fABOVE_NUMA_NODE\x10\x03\x12\x0f\n" +
 	"\vSERVER_BUSY\x10\x04\x12\x0f\n" +
 	"\vWOULD_EVICT\x10\x05\x12\x0f\n" +
-	"\vUNSUPPORTED\x10\x06\"~\n" +
+	"\vUNSUPPORTED\x10\x06\x12\x11\n" +
+	"\rUNKNOWN_CACHE\x10\a\"~\n" +
 	"\aReserve\x12*\n" +
 	"\x04size\x18\x01 \x01(\v2\x16.mooring.agent.v1.SizeR\x04size\x121\n" +
 	"\x06period\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06period\x12\x14\n" +
-	"\x05grows\x18\x03 \x01(\bR\x05grows\"\xb7\x01\n" +
+	"\x05grows\x18\x03 \x01(\bR\x05grows\"\xda\x01\n" +
 	"\aFitting\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12!\n" +
@@ -13679,7 +14320,8 @@ const file_agent_proto_rawDesc = "" +
 	"cacheBytes\x12\x1d\n" +
 	"\n" +
 	"keeps_keys\x18\x05 \x01(\bR\tkeepsKeys\x12!\n" +
-	"\fstep_percent\x18\x06 \x01(\x05R\vstepPercent\"\x96\x01\n" +
+	"\fstep_percent\x18\x06 \x01(\x05R\vstepPercent\x12!\n" +
+	"\fchecks_cache\x18\a \x01(\bR\vchecksCache\"\x96\x01\n" +
 	"\tPlacement\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x17\n" +
 	"\x04node\x18\x02 \x01(\x05H\x00R\x04node\x88\x01\x01\x12\x1b\n" +
@@ -13802,7 +14444,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05after\x18\x06 \x01(\v2 .mooring.agent.v1.StatementTimesR\x05after\"j\n" +
 	"\x0eStatementTimes\x12+\n" +
 	"\x03p50\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03p50\x12+\n" +
-	"\x03p99\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03p99\"\xf1\x11\n" +
+	"\x03p99\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03p99\"\xd8\x12\n" +
 	"\bInstance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -13870,7 +14512,11 @@ const file_agent_proto_rawDesc = "" +
 	"\tisolation\x18> \x01(\v2\x1b.mooring.agent.v1.IsolationR\tisolation\x12+\n" +
 	"\x11weekly_millicores\x18? \x03(\rR\x10weeklyMillicores\x129\n" +
 	"\tautoscale\x18A \x01(\v2\x1b.mooring.agent.v1.AutoscaleR\tautoscale\x12$\n" +
-	"\rcache_problem\x18\xc3\x01 \x01(\tR\fcacheProblemB\f\n" +
+	"\rcache_problem\x18\xc3\x01 \x01(\tR\fcacheProblem\x12&\n" +
+	"\x0ebackup_running\x18\x84\x02 \x01(\bR\rbackupRunning\x12=\n" +
+	"\n" +
+	"configured\x18\x85\x02 \x01(\v2\x1c.mooring.agent.v1.ConfiguredR\n" +
+	"configuredB\f\n" +
 	"\n" +
 	"_numa_nodeB\x0e\n" +
 	"\f_local_share\"\x81\x02\n" +
@@ -13922,14 +14568,15 @@ const file_agent_proto_rawDesc = "" +
 	"\adigests\x18\x04 \x03(\x06R\adigests\x12\x14\n" +
 	"\x05calls\x18\x05 \x03(\x02R\x05calls\x12\x14\n" +
 	"\x05means\x18\x06 \x03(\x02R\x05means\x12\"\n" +
-	"\rrows_per_call\x18\a \x03(\x02R\vrowsPerCall\"\xc8\x01\n" +
+	"\rrows_per_call\x18\a \x03(\x02R\vrowsPerCall\"\xef\x01\n" +
 	"\x0fShardComparison\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x14\n" +
 	"\x05peers\x18\x02 \x01(\x05R\x05peers\x123\n" +
 	"\x06median\x18\x03 \x01(\v2\x1b.mooring.agent.v1.ShardLoadR\x06median\x12\x1d\n" +
 	"\n" +
 	"call_share\x18\x04 \x01(\x02R\tcallShare\x125\n" +
-	"\x17copies_calls_per_second\x18\x05 \x01(\x02R\x14copiesCallsPerSecond\"\xd9\x01\n" +
+	"\x17copies_calls_per_second\x18\x05 \x01(\x02R\x14copiesCallsPerSecond\x12%\n" +
+	"\x0eformer_primary\x18\x14 \x01(\fR\rformerPrimary\"\xd9\x01\n" +
 	"\x06Volume\x12\x1c\n" +
 	"\tdirectory\x18\x01 \x01(\tR\tdirectory\x12\x1d\n" +
 	"\n" +
@@ -13942,7 +14589,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x06detail\x18\x02 \x01(\tR\x06detail\x12\x14\n" +
 	"\x05share\x18\x03 \x01(\x01R\x05share\x12\x16\n" +
 	"\x06method\x18\x04 \x01(\tR\x06method\x12\x1b\n" +
-	"\tneeded_by\x18\x05 \x01(\tR\bneededBy\"\xd8\x04\n" +
+	"\tneeded_by\x18\x05 \x01(\tR\bneededBy\"\x96\x05\n" +
 	"\x06Active\x12\x13\n" +
 	"\x02up\x18\x01 \x01(\bH\x00R\x02up\x88\x01\x01\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12 \n" +
@@ -13959,14 +14606,38 @@ const file_agent_proto_rawDesc = "" +
 	"\vreplication\x18\x14 \x01(\v2\x1d.mooring.agent.v1.ReplicationR\vreplication\x12\x12\n" +
 	"\x04copy\x18n \x01(\tR\x04copy\x12\x19\n" +
 	"\x05votes\x18o \x01(\bH\x04R\x05votes\x88\x01\x01\x12\x16\n" +
-	"\x06voters\x18p \x01(\x05R\x06votersB\x05\n" +
+	"\x06voters\x18p \x01(\x05R\x06voters\x12<\n" +
+	"\n" +
+	"durability\x18q \x01(\v2\x1c.mooring.agent.v1.DurabilityR\n" +
+	"durabilityB\x05\n" +
 	"\x03_upB\f\n" +
 	"\n" +
 	"_read_onlyB\f\n" +
 	"\n" +
 	"_lag_bytesB\x0e\n" +
 	"\f_replicatingB\b\n" +
-	"\x06_votes\"U\n" +
+	"\x06_votes\"\xd5\x01\n" +
+	"\n" +
+	"Durability\x12\x16\n" +
+	"\x06needed\x18\x01 \x01(\x05R\x06needed\x12\x12\n" +
+	"\x04rule\x18\x02 \x01(\tR\x04rule\x12\x16\n" +
+	"\x06listed\x18\x03 \x01(\bR\x06listed\x125\n" +
+	"\bstandbys\x18\x04 \x03(\v2\x19.mooring.agent.v1.StandbyR\bstandbys\x12\"\n" +
+	"\facknowledges\x18\x05 \x01(\bR\facknowledges\x12\x10\n" +
+	"\x03log\x18\x06 \x01(\tR\x03log\x12\x16\n" +
+	"\x06offset\x18\a \x01(\x04R\x06offset\"\x9f\x01\n" +
+	"\aStandby\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\x12\"\n" +
+	"\facknowledges\x18\x04 \x01(\bR\facknowledges\x12\x1c\n" +
+	"\tconfirmed\x18\x05 \x01(\bR\tconfirmed\x12\x16\n" +
+	"\x06behind\x18\x06 \x01(\bR\x06behind\"H\n" +
+	"\n" +
+	"Configured\x12\x12\n" +
+	"\x04role\x18\x01 \x01(\tR\x04role\x12\x1b\n" +
+	"\x06needed\x18\x02 \x01(\x05H\x00R\x06needed\x88\x01\x01B\t\n" +
+	"\a_needed\"U\n" +
 	"\x06Stores\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\x125\n" +
 	"\tunhealthy\x18\x02 \x03(\v2\x17.mooring.agent.v1.StoreR\tunhealthy\"1\n" +
@@ -14056,13 +14727,15 @@ const file_agent_proto_rawDesc = "" +
 	"\tabandoned\x18\t \x01(\x04R\tabandoned\x12:\n" +
 	"\n" +
 	"time_split\x18\n" +
-	" \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\ttimeSplit\"\xf0\x01\n" +
+	" \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\ttimeSplit\"\xde\x02\n" +
 	"\x0eSessionsPolicy\x12D\n" +
 	"\x10long_transaction\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x0flongTransaction\x12!\n" +
 	"\fload_metrics\x18\x02 \x03(\tR\vloadMetrics\x12!\n" +
 	"\fcheck_access\x18\x03 \x01(\bR\vcheckAccess\x12%\n" +
 	"\x0eexpected_users\x18\x04 \x03(\tR\rexpectedUsers\x12+\n" +
-	"\x11expected_networks\x18\x05 \x03(\tR\x10expectedNetworks\"-\n" +
+	"\x11expected_networks\x18\x05 \x03(\tR\x10expectedNetworks\x129\n" +
+	"\x18long_transaction_omitted\x18\xdc\x01 \x01(\bR\x16longTransactionOmitted\x121\n" +
+	"\x14load_metrics_omitted\x18\xdd\x01 \x01(\bR\x12loadMetricsOmitted\"-\n" +
 	"\x0fSessionsRequest\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\"\xcf\x03\n" +
 	"\rSessionsReply\x12\x1a\n" +
@@ -14374,7 +15047,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"]\n" +
 	"\x0eExplainRequest\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12/\n" +
-	"\x05since\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05since\"\xed\x03\n" +
+	"\x05since\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05since\"\x87\x04\n" +
 	"\fExplainReply\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -14389,7 +15062,8 @@ const file_agent_proto_rawDesc = "" +
 	" \x03(\v2 .mooring.agent.v1.RecordedChangeR\achanges\x12\x1f\n" +
 	"\vfor_kubectl\x18\v \x01(\bR\n" +
 	"forKubectl\x123\n" +
-	"\averdict\x18\f \x01(\v2\x19.mooring.agent.v1.VerdictR\averdict\"\xd0\x04\n" +
+	"\averdict\x18\f \x01(\v2\x19.mooring.agent.v1.VerdictR\averdict\x12\x18\n" +
+	"\awidened\x18\r \x01(\bR\awidened\"\x8a\x05\n" +
 	"\aFinding\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bseverity\x18\x02 \x01(\tR\bseverity\x12\x14\n" +
@@ -14409,7 +15083,8 @@ const file_agent_proto_rawDesc = "" +
 	"\x04harm\x18\x0e \x01(\x01R\x04harm\x124\n" +
 	"\x06advice\x18\x0f \x03(\v2\x1c.mooring.agent.v1.AdviceStepR\x06advice\x12\x1f\n" +
 	"\vchain_lines\x18\x10 \x01(\rR\n" +
-	"chainLines\"B\n" +
+	"chainLines\x128\n" +
+	"\trecovered\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampR\trecovered\"B\n" +
 	"\fFindingCause\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x1a\n" +
 	"\bresource\x18\x02 \x01(\tR\bresource\"@\n" +
@@ -14591,14 +15266,16 @@ const file_agent_proto_rawDesc = "" +
 	"ReachReply\x12\x18\n" +
 	"\areached\x18\x01 \x01(\bR\areached\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x18\n" +
-	"\aoutcome\x18\x03 \x01(\tR\aoutcome\"\x88\x02\n" +
+	"\aoutcome\x18\x03 \x01(\tR\aoutcome\"\xc6\x02\n" +
 	"\x0eHistoryRequest\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
 	"\bworkload\x18Z \x01(\bR\bworkload\x12B\n" +
 	"\x0fwatch_promotion\x18\x14 \x01(\v2\x19.google.protobuf.DurationR\x0ewatchPromotion\x12\x16\n" +
-	"\x06stores\x18n \x01(\bR\x06stores\"\xd2\x02\n" +
+	"\x06stores\x18n \x01(\bR\x06stores\x12 \n" +
+	"\vpersistence\x18o \x01(\bR\vpersistence\x12\x1a\n" +
+	"\bbaseline\x18\x15 \x01(\bR\bbaseline\"\xd2\x02\n" +
 	"\bWorkload\x121\n" +
 	"\x06length\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x06length\x124\n" +
 	"\x05total\x18\x02 \x01(\v2\x1e.mooring.agent.v1.CountedCallsR\x05total\x129\n" +
@@ -14638,7 +15315,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x15statements_per_second\x18\x03 \x01(\x01H\x00R\x13statementsPerSecond\x88\x01\x01\x12-\n" +
 	"\x04mean\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x04mean\x12\x1a\n" +
 	"\bbackends\x18\x05 \x03(\tR\bbackendsB\x18\n" +
-	"\x16_statements_per_second\"\xb6\x03\n" +
+	"\x16_statements_per_second\"\x93\x04\n" +
 	"\fHistoryReply\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x16\n" +
 	"\x06engine\x18\x02 \x01(\tR\x06engine\x12:\n" +
@@ -14650,7 +15327,11 @@ const file_agent_proto_rawDesc = "" +
 	"\x05roles\x18\x06 \x03(\v2\x1a.mooring.agent.v1.RoleStepR\x05roles\x12.\n" +
 	"\x05probe\x18\a \x01(\v2\x18.mooring.agent.v1.ActiveR\x05probe\x126\n" +
 	"\bworkload\x18Z \x01(\v2\x1a.mooring.agent.v1.WorkloadR\bworkload\x120\n" +
-	"\x06stores\x18n \x01(\v2\x18.mooring.agent.v1.StoresR\x06stores\"\x9e\x01\n" +
+	"\x06stores\x18n \x01(\v2\x18.mooring.agent.v1.StoresR\x06stores\x12?\n" +
+	"\vpersistence\x18o \x01(\v2\x1d.mooring.agent.v1.PersistenceR\vpersistence\x12\x1a\n" +
+	"\bbaseline\x18\b \x01(\fR\bbaseline\"#\n" +
+	"\vPersistence\x12\x14\n" +
+	"\x05doubt\x18\x01 \x01(\tR\x05doubt\"\x9e\x01\n" +
 	"\bRoleStep\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05after\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05after\x12\x13\n" +
@@ -14728,7 +15409,7 @@ const file_agent_proto_rawDesc = "" +
 	"compressed\x12\x1a\n" +
 	"\btextless\x18\x03 \x01(\x04R\btextless\x12\x16\n" +
 	"\x06paused\x18\x04 \x01(\x04R\x06paused\x12\x16\n" +
-	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xfa\b\n" +
+	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xc7\t\n" +
 	"\x05Agent\x12E\n" +
 	"\x05Apply\x12\x1e.mooring.agent.v1.ApplyRequest\x1a\x1c.mooring.agent.v1.ApplyReply\x12H\n" +
 	"\x06Status\x12\x1f.mooring.agent.v1.StatusRequest\x1a\x1d.mooring.agent.v1.StatusReply\x12H\n" +
@@ -14744,7 +15425,8 @@ const file_agent_proto_rawDesc = "" +
 	"\bDiagnose\x12!.mooring.agent.v1.DiagnoseRequest\x1a\x1f.mooring.agent.v1.DiagnoseReply\x12G\n" +
 	"\aRecords\x12 .mooring.agent.v1.RecordsRequest\x1a\x18.mooring.agent.v1.Record0\x01\x12E\n" +
 	"\x05Reach\x12\x1e.mooring.agent.v1.ReachRequest\x1a\x1c.mooring.agent.v1.ReachReply\x12E\n" +
-	"\x05Where\x12\x1e.mooring.agent.v1.WhereRequest\x1a\x1c.mooring.agent.v1.WhereReply2j\n" +
+	"\x05Where\x12\x1e.mooring.agent.v1.WhereRequest\x1a\x1c.mooring.agent.v1.WhereReply\x12K\n" +
+	"\aMetrics\x12 .mooring.agent.v1.MetricsRequest\x1a\x1e.mooring.agent.v1.MetricsReply2j\n" +
 	"\x06Shards\x12`\n" +
 	"\x0eSetComparisons\x12'.mooring.agent.v1.SetComparisonsRequest\x1a%.mooring.agent.v1.SetComparisonsReplyB.Z,github.com/mooring-dev/mooring/agent/agentpbb\x06proto3"
 
@@ -14761,530 +15443,547 @@ func file_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 162)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 169)
 var file_agent_proto_goTypes = []any{
 	(Rejection_Reason)(0),         // 0: mooring.agent.v1.Rejection.Reason
 	(*ApplyRequest)(nil),          // 1: mooring.agent.v1.ApplyRequest
 	(*Policy)(nil),                // 2: mooring.agent.v1.Policy
-	(*GatewayTexts)(nil),          // 3: mooring.agent.v1.GatewayTexts
-	(*IsolationRules)(nil),        // 4: mooring.agent.v1.IsolationRules
-	(*IOLimits)(nil),              // 5: mooring.agent.v1.IOLimits
-	(*Isolation)(nil),             // 6: mooring.agent.v1.Isolation
-	(*LimitStatus)(nil),           // 7: mooring.agent.v1.LimitStatus
-	(*NoisyNeighbor)(nil),         // 8: mooring.agent.v1.NoisyNeighbor
-	(*Lines)(nil),                 // 9: mooring.agent.v1.Lines
-	(*Declared)(nil),              // 10: mooring.agent.v1.Declared
-	(*Directory)(nil),             // 11: mooring.agent.v1.Directory
-	(*ActiveProbeSpec)(nil),       // 12: mooring.agent.v1.ActiveProbeSpec
-	(*StatementsPolicy)(nil),      // 13: mooring.agent.v1.StatementsPolicy
-	(*AuditRule)(nil),             // 14: mooring.agent.v1.AuditRule
-	(*ApplyReply)(nil),            // 15: mooring.agent.v1.ApplyReply
-	(*Resize)(nil),                // 16: mooring.agent.v1.Resize
-	(*GuardLimit)(nil),            // 17: mooring.agent.v1.GuardLimit
-	(*Resizing)(nil),              // 18: mooring.agent.v1.Resizing
-	(*Fit)(nil),                   // 19: mooring.agent.v1.Fit
-	(*Burst)(nil),                 // 20: mooring.agent.v1.Burst
-	(*KeepCache)(nil),             // 21: mooring.agent.v1.KeepCache
-	(*StartSize)(nil),             // 22: mooring.agent.v1.StartSize
-	(*PodMemory)(nil),             // 23: mooring.agent.v1.PodMemory
-	(*IdleVolume)(nil),            // 24: mooring.agent.v1.IdleVolume
-	(*Rejection)(nil),             // 25: mooring.agent.v1.Rejection
-	(*Reserve)(nil),               // 26: mooring.agent.v1.Reserve
-	(*Fitting)(nil),               // 27: mooring.agent.v1.Fitting
-	(*Placement)(nil),             // 28: mooring.agent.v1.Placement
-	(*Size)(nil),                  // 29: mooring.agent.v1.Size
-	(*AutoscalePolicy)(nil),       // 30: mooring.agent.v1.AutoscalePolicy
-	(*Autoscale)(nil),             // 31: mooring.agent.v1.Autoscale
-	(*Demand)(nil),                // 32: mooring.agent.v1.Demand
-	(*FaultSpec)(nil),             // 33: mooring.agent.v1.FaultSpec
-	(*StatusRequest)(nil),         // 34: mooring.agent.v1.StatusRequest
-	(*WatchRequest)(nil),          // 35: mooring.agent.v1.WatchRequest
-	(*CapabilitiesRequest)(nil),   // 36: mooring.agent.v1.CapabilitiesRequest
-	(*CapabilitiesReply)(nil),     // 37: mooring.agent.v1.CapabilitiesReply
-	(*StatusReply)(nil),           // 38: mooring.agent.v1.StatusReply
-	(*KubeletBypass)(nil),         // 39: mooring.agent.v1.KubeletBypass
-	(*Pool)(nil),                  // 40: mooring.agent.v1.Pool
-	(*PoolPlace)(nil),             // 41: mooring.agent.v1.PoolPlace
-	(*PoolMove)(nil),              // 42: mooring.agent.v1.PoolMove
-	(*PoolMoved)(nil),             // 43: mooring.agent.v1.PoolMoved
-	(*LastMove)(nil),              // 44: mooring.agent.v1.LastMove
-	(*StatementTimes)(nil),        // 45: mooring.agent.v1.StatementTimes
-	(*Instance)(nil),              // 46: mooring.agent.v1.Instance
-	(*RuntimeSpec)(nil),           // 47: mooring.agent.v1.RuntimeSpec
-	(*Drift)(nil),                 // 48: mooring.agent.v1.Drift
-	(*Load)(nil),                  // 49: mooring.agent.v1.Load
-	(*Recent)(nil),                // 50: mooring.agent.v1.Recent
-	(*SetComparisonsRequest)(nil), // 51: mooring.agent.v1.SetComparisonsRequest
-	(*SetComparisonsReply)(nil),   // 52: mooring.agent.v1.SetComparisonsReply
-	(*ShardLoad)(nil),             // 53: mooring.agent.v1.ShardLoad
-	(*ShardComparison)(nil),       // 54: mooring.agent.v1.ShardComparison
-	(*Volume)(nil),                // 55: mooring.agent.v1.Volume
-	(*TLSText)(nil),               // 56: mooring.agent.v1.TLSText
-	(*Active)(nil),                // 57: mooring.agent.v1.Active
-	(*Stores)(nil),                // 58: mooring.agent.v1.Stores
-	(*Store)(nil),                 // 59: mooring.agent.v1.Store
-	(*Replication)(nil),           // 60: mooring.agent.v1.Replication
-	(*ActiveProbe)(nil),           // 61: mooring.agent.v1.ActiveProbe
-	(*Traffic)(nil),               // 62: mooring.agent.v1.Traffic
-	(*TimeSplit)(nil),             // 63: mooring.agent.v1.TimeSplit
-	(*RunningStatement)(nil),      // 64: mooring.agent.v1.RunningStatement
-	(*Distribution)(nil),          // 65: mooring.agent.v1.Distribution
-	(*Transactions)(nil),          // 66: mooring.agent.v1.Transactions
-	(*OpenWork)(nil),              // 67: mooring.agent.v1.OpenWork
-	(*ErrorCount)(nil),            // 68: mooring.agent.v1.ErrorCount
-	(*Digest)(nil),                // 69: mooring.agent.v1.Digest
-	(*SessionsPolicy)(nil),        // 70: mooring.agent.v1.SessionsPolicy
-	(*SessionsRequest)(nil),       // 71: mooring.agent.v1.SessionsRequest
-	(*SessionsReply)(nil),         // 72: mooring.agent.v1.SessionsReply
-	(*EndedConnections)(nil),      // 73: mooring.agent.v1.EndedConnections
-	(*ClientOutcome)(nil),         // 74: mooring.agent.v1.ClientOutcome
-	(*Session)(nil),               // 75: mooring.agent.v1.Session
-	(*Blocking)(nil),              // 76: mooring.agent.v1.Blocking
-	(*ChainLink)(nil),             // 77: mooring.agent.v1.ChainLink
-	(*SessionLoad)(nil),           // 78: mooring.agent.v1.SessionLoad
-	(*RecordsRequest)(nil),        // 79: mooring.agent.v1.RecordsRequest
-	(*Record)(nil),                // 80: mooring.agent.v1.Record
-	(*Resources)(nil),             // 81: mooring.agent.v1.Resources
-	(*Operation)(nil),             // 82: mooring.agent.v1.Operation
-	(*Fault)(nil),                 // 83: mooring.agent.v1.Fault
-	(*Capability)(nil),            // 84: mooring.agent.v1.Capability
-	(*Collector)(nil),             // 85: mooring.agent.v1.Collector
-	(*NumaNode)(nil),              // 86: mooring.agent.v1.NumaNode
-	(*HugePages)(nil),             // 87: mooring.agent.v1.HugePages
-	(*Probe)(nil),                 // 88: mooring.agent.v1.Probe
-	(*CountersRequest)(nil),       // 89: mooring.agent.v1.CountersRequest
-	(*CountersReply)(nil),         // 90: mooring.agent.v1.CountersReply
-	(*Counters)(nil),              // 91: mooring.agent.v1.Counters
-	(*CountedTemplate)(nil),       // 92: mooring.agent.v1.CountedTemplate
-	(*CountedStep)(nil),           // 93: mooring.agent.v1.CountedStep
-	(*CountedLately)(nil),         // 94: mooring.agent.v1.CountedLately
-	(*CountedCalls)(nil),          // 95: mooring.agent.v1.CountedCalls
-	(*CountedHistogram)(nil),      // 96: mooring.agent.v1.CountedHistogram
-	(*CountedDigest)(nil),         // 97: mooring.agent.v1.CountedDigest
-	(*CountedLatency)(nil),        // 98: mooring.agent.v1.CountedLatency
-	(*CountedReplication)(nil),    // 99: mooring.agent.v1.CountedReplication
-	(*ExplainRequest)(nil),        // 100: mooring.agent.v1.ExplainRequest
-	(*ExplainReply)(nil),          // 101: mooring.agent.v1.ExplainReply
-	(*Finding)(nil),               // 102: mooring.agent.v1.Finding
-	(*FindingCause)(nil),          // 103: mooring.agent.v1.FindingCause
-	(*AdviceStep)(nil),            // 104: mooring.agent.v1.AdviceStep
-	(*Diagnosis)(nil),             // 105: mooring.agent.v1.Diagnosis
-	(*Verdict)(nil),               // 106: mooring.agent.v1.Verdict
-	(*FindingRule)(nil),           // 107: mooring.agent.v1.FindingRule
-	(*Alerting)(nil),              // 108: mooring.agent.v1.Alerting
-	(*AlertThresholds)(nil),       // 109: mooring.agent.v1.AlertThresholds
-	(*DiagnoseRequest)(nil),       // 110: mooring.agent.v1.DiagnoseRequest
-	(*DiagnoseReply)(nil),         // 111: mooring.agent.v1.DiagnoseReply
-	(*TransactionLoad)(nil),       // 112: mooring.agent.v1.TransactionLoad
-	(*Incidents)(nil),             // 113: mooring.agent.v1.Incidents
-	(*Incident)(nil),              // 114: mooring.agent.v1.Incident
-	(*RecordedChange)(nil),        // 115: mooring.agent.v1.RecordedChange
-	(*FormerInstance)(nil),        // 116: mooring.agent.v1.FormerInstance
-	(*DigestLoad)(nil),            // 117: mooring.agent.v1.DigestLoad
-	(*ProfileRequest)(nil),        // 118: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 119: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 120: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 121: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 122: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 123: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 124: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 125: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 126: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 127: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 128: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 129: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 130: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 131: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 132: mooring.agent.v1.HistoryRequest
-	(*Workload)(nil),              // 133: mooring.agent.v1.Workload
-	(*Backend)(nil),               // 134: mooring.agent.v1.Backend
-	(*Layers)(nil),                // 135: mooring.agent.v1.Layers
-	(*LayerStatement)(nil),        // 136: mooring.agent.v1.LayerStatement
-	(*LayerMember)(nil),           // 137: mooring.agent.v1.LayerMember
-	(*HistoryReply)(nil),          // 138: mooring.agent.v1.HistoryReply
-	(*RoleStep)(nil),              // 139: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 140: mooring.agent.v1.HistoryStep
-	(*PeerTraffic)(nil),           // 141: mooring.agent.v1.PeerTraffic
-	(*Peer)(nil),                  // 142: mooring.agent.v1.Peer
-	(*WhereRequest)(nil),          // 143: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 144: mooring.agent.v1.WhereReply
-	(*Unread)(nil),                // 145: mooring.agent.v1.Unread
-	nil,                           // 146: mooring.agent.v1.IsolationRules.GradesEntry
-	nil,                           // 147: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 148: mooring.agent.v1.StatusReply.PodMemoryEntry
-	nil,                           // 149: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
-	nil,                           // 150: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 151: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 152: mooring.agent.v1.Record.TagsEntry
-	nil,                           // 153: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 154: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 155: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 156: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 157: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 158: mooring.agent.v1.CountedLately.WaitsEntry
-	nil,                           // 159: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 160: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 161: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 162: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 163: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 164: google.protobuf.Timestamp
-	(*InspectionPolicy)(nil),      // 165: mooring.agent.v1.InspectionPolicy
+	(*PodPolicies)(nil),           // 3: mooring.agent.v1.PodPolicies
+	(*MetricsRequest)(nil),        // 4: mooring.agent.v1.MetricsRequest
+	(*MetricsReply)(nil),          // 5: mooring.agent.v1.MetricsReply
+	(*GatewayTexts)(nil),          // 6: mooring.agent.v1.GatewayTexts
+	(*IsolationRules)(nil),        // 7: mooring.agent.v1.IsolationRules
+	(*IOLimits)(nil),              // 8: mooring.agent.v1.IOLimits
+	(*Isolation)(nil),             // 9: mooring.agent.v1.Isolation
+	(*LimitStatus)(nil),           // 10: mooring.agent.v1.LimitStatus
+	(*NoisyNeighbor)(nil),         // 11: mooring.agent.v1.NoisyNeighbor
+	(*Lines)(nil),                 // 12: mooring.agent.v1.Lines
+	(*Declared)(nil),              // 13: mooring.agent.v1.Declared
+	(*Directory)(nil),             // 14: mooring.agent.v1.Directory
+	(*ActiveProbeSpec)(nil),       // 15: mooring.agent.v1.ActiveProbeSpec
+	(*StatementsPolicy)(nil),      // 16: mooring.agent.v1.StatementsPolicy
+	(*AuditRule)(nil),             // 17: mooring.agent.v1.AuditRule
+	(*ApplyReply)(nil),            // 18: mooring.agent.v1.ApplyReply
+	(*Resize)(nil),                // 19: mooring.agent.v1.Resize
+	(*GuardLimit)(nil),            // 20: mooring.agent.v1.GuardLimit
+	(*Resizing)(nil),              // 21: mooring.agent.v1.Resizing
+	(*Fit)(nil),                   // 22: mooring.agent.v1.Fit
+	(*Burst)(nil),                 // 23: mooring.agent.v1.Burst
+	(*KeepCache)(nil),             // 24: mooring.agent.v1.KeepCache
+	(*StartSize)(nil),             // 25: mooring.agent.v1.StartSize
+	(*PodMemory)(nil),             // 26: mooring.agent.v1.PodMemory
+	(*IdleVolume)(nil),            // 27: mooring.agent.v1.IdleVolume
+	(*Rejection)(nil),             // 28: mooring.agent.v1.Rejection
+	(*Reserve)(nil),               // 29: mooring.agent.v1.Reserve
+	(*Fitting)(nil),               // 30: mooring.agent.v1.Fitting
+	(*Placement)(nil),             // 31: mooring.agent.v1.Placement
+	(*Size)(nil),                  // 32: mooring.agent.v1.Size
+	(*AutoscalePolicy)(nil),       // 33: mooring.agent.v1.AutoscalePolicy
+	(*Autoscale)(nil),             // 34: mooring.agent.v1.Autoscale
+	(*Demand)(nil),                // 35: mooring.agent.v1.Demand
+	(*FaultSpec)(nil),             // 36: mooring.agent.v1.FaultSpec
+	(*StatusRequest)(nil),         // 37: mooring.agent.v1.StatusRequest
+	(*WatchRequest)(nil),          // 38: mooring.agent.v1.WatchRequest
+	(*CapabilitiesRequest)(nil),   // 39: mooring.agent.v1.CapabilitiesRequest
+	(*CapabilitiesReply)(nil),     // 40: mooring.agent.v1.CapabilitiesReply
+	(*StatusReply)(nil),           // 41: mooring.agent.v1.StatusReply
+	(*KubeletBypass)(nil),         // 42: mooring.agent.v1.KubeletBypass
+	(*Pool)(nil),                  // 43: mooring.agent.v1.Pool
+	(*PoolPlace)(nil),             // 44: mooring.agent.v1.PoolPlace
+	(*PoolMove)(nil),              // 45: mooring.agent.v1.PoolMove
+	(*PoolMoved)(nil),             // 46: mooring.agent.v1.PoolMoved
+	(*LastMove)(nil),              // 47: mooring.agent.v1.LastMove
+	(*StatementTimes)(nil),        // 48: mooring.agent.v1.StatementTimes
+	(*Instance)(nil),              // 49: mooring.agent.v1.Instance
+	(*RuntimeSpec)(nil),           // 50: mooring.agent.v1.RuntimeSpec
+	(*Drift)(nil),                 // 51: mooring.agent.v1.Drift
+	(*Load)(nil),                  // 52: mooring.agent.v1.Load
+	(*Recent)(nil),                // 53: mooring.agent.v1.Recent
+	(*SetComparisonsRequest)(nil), // 54: mooring.agent.v1.SetComparisonsRequest
+	(*SetComparisonsReply)(nil),   // 55: mooring.agent.v1.SetComparisonsReply
+	(*ShardLoad)(nil),             // 56: mooring.agent.v1.ShardLoad
+	(*ShardComparison)(nil),       // 57: mooring.agent.v1.ShardComparison
+	(*Volume)(nil),                // 58: mooring.agent.v1.Volume
+	(*TLSText)(nil),               // 59: mooring.agent.v1.TLSText
+	(*Active)(nil),                // 60: mooring.agent.v1.Active
+	(*Durability)(nil),            // 61: mooring.agent.v1.Durability
+	(*Standby)(nil),               // 62: mooring.agent.v1.Standby
+	(*Configured)(nil),            // 63: mooring.agent.v1.Configured
+	(*Stores)(nil),                // 64: mooring.agent.v1.Stores
+	(*Store)(nil),                 // 65: mooring.agent.v1.Store
+	(*Replication)(nil),           // 66: mooring.agent.v1.Replication
+	(*ActiveProbe)(nil),           // 67: mooring.agent.v1.ActiveProbe
+	(*Traffic)(nil),               // 68: mooring.agent.v1.Traffic
+	(*TimeSplit)(nil),             // 69: mooring.agent.v1.TimeSplit
+	(*RunningStatement)(nil),      // 70: mooring.agent.v1.RunningStatement
+	(*Distribution)(nil),          // 71: mooring.agent.v1.Distribution
+	(*Transactions)(nil),          // 72: mooring.agent.v1.Transactions
+	(*OpenWork)(nil),              // 73: mooring.agent.v1.OpenWork
+	(*ErrorCount)(nil),            // 74: mooring.agent.v1.ErrorCount
+	(*Digest)(nil),                // 75: mooring.agent.v1.Digest
+	(*SessionsPolicy)(nil),        // 76: mooring.agent.v1.SessionsPolicy
+	(*SessionsRequest)(nil),       // 77: mooring.agent.v1.SessionsRequest
+	(*SessionsReply)(nil),         // 78: mooring.agent.v1.SessionsReply
+	(*EndedConnections)(nil),      // 79: mooring.agent.v1.EndedConnections
+	(*ClientOutcome)(nil),         // 80: mooring.agent.v1.ClientOutcome
+	(*Session)(nil),               // 81: mooring.agent.v1.Session
+	(*Blocking)(nil),              // 82: mooring.agent.v1.Blocking
+	(*ChainLink)(nil),             // 83: mooring.agent.v1.ChainLink
+	(*SessionLoad)(nil),           // 84: mooring.agent.v1.SessionLoad
+	(*RecordsRequest)(nil),        // 85: mooring.agent.v1.RecordsRequest
+	(*Record)(nil),                // 86: mooring.agent.v1.Record
+	(*Resources)(nil),             // 87: mooring.agent.v1.Resources
+	(*Operation)(nil),             // 88: mooring.agent.v1.Operation
+	(*Fault)(nil),                 // 89: mooring.agent.v1.Fault
+	(*Capability)(nil),            // 90: mooring.agent.v1.Capability
+	(*Collector)(nil),             // 91: mooring.agent.v1.Collector
+	(*NumaNode)(nil),              // 92: mooring.agent.v1.NumaNode
+	(*HugePages)(nil),             // 93: mooring.agent.v1.HugePages
+	(*Probe)(nil),                 // 94: mooring.agent.v1.Probe
+	(*CountersRequest)(nil),       // 95: mooring.agent.v1.CountersRequest
+	(*CountersReply)(nil),         // 96: mooring.agent.v1.CountersReply
+	(*Counters)(nil),              // 97: mooring.agent.v1.Counters
+	(*CountedTemplate)(nil),       // 98: mooring.agent.v1.CountedTemplate
+	(*CountedStep)(nil),           // 99: mooring.agent.v1.CountedStep
+	(*CountedLately)(nil),         // 100: mooring.agent.v1.CountedLately
+	(*CountedCalls)(nil),          // 101: mooring.agent.v1.CountedCalls
+	(*CountedHistogram)(nil),      // 102: mooring.agent.v1.CountedHistogram
+	(*CountedDigest)(nil),         // 103: mooring.agent.v1.CountedDigest
+	(*CountedLatency)(nil),        // 104: mooring.agent.v1.CountedLatency
+	(*CountedReplication)(nil),    // 105: mooring.agent.v1.CountedReplication
+	(*ExplainRequest)(nil),        // 106: mooring.agent.v1.ExplainRequest
+	(*ExplainReply)(nil),          // 107: mooring.agent.v1.ExplainReply
+	(*Finding)(nil),               // 108: mooring.agent.v1.Finding
+	(*FindingCause)(nil),          // 109: mooring.agent.v1.FindingCause
+	(*AdviceStep)(nil),            // 110: mooring.agent.v1.AdviceStep
+	(*Diagnosis)(nil),             // 111: mooring.agent.v1.Diagnosis
+	(*Verdict)(nil),               // 112: mooring.agent.v1.Verdict
+	(*FindingRule)(nil),           // 113: mooring.agent.v1.FindingRule
+	(*Alerting)(nil),              // 114: mooring.agent.v1.Alerting
+	(*AlertThresholds)(nil),       // 115: mooring.agent.v1.AlertThresholds
+	(*DiagnoseRequest)(nil),       // 116: mooring.agent.v1.DiagnoseRequest
+	(*DiagnoseReply)(nil),         // 117: mooring.agent.v1.DiagnoseReply
+	(*TransactionLoad)(nil),       // 118: mooring.agent.v1.TransactionLoad
+	(*Incidents)(nil),             // 119: mooring.agent.v1.Incidents
+	(*Incident)(nil),              // 120: mooring.agent.v1.Incident
+	(*RecordedChange)(nil),        // 121: mooring.agent.v1.RecordedChange
+	(*FormerInstance)(nil),        // 122: mooring.agent.v1.FormerInstance
+	(*DigestLoad)(nil),            // 123: mooring.agent.v1.DigestLoad
+	(*ProfileRequest)(nil),        // 124: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 125: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 126: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 127: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 128: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 129: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 130: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 131: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 132: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 133: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 134: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 135: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 136: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 137: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 138: mooring.agent.v1.HistoryRequest
+	(*Workload)(nil),              // 139: mooring.agent.v1.Workload
+	(*Backend)(nil),               // 140: mooring.agent.v1.Backend
+	(*Layers)(nil),                // 141: mooring.agent.v1.Layers
+	(*LayerStatement)(nil),        // 142: mooring.agent.v1.LayerStatement
+	(*LayerMember)(nil),           // 143: mooring.agent.v1.LayerMember
+	(*HistoryReply)(nil),          // 144: mooring.agent.v1.HistoryReply
+	(*Persistence)(nil),           // 145: mooring.agent.v1.Persistence
+	(*RoleStep)(nil),              // 146: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 147: mooring.agent.v1.HistoryStep
+	(*PeerTraffic)(nil),           // 148: mooring.agent.v1.PeerTraffic
+	(*Peer)(nil),                  // 149: mooring.agent.v1.Peer
+	(*WhereRequest)(nil),          // 150: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 151: mooring.agent.v1.WhereReply
+	(*Unread)(nil),                // 152: mooring.agent.v1.Unread
+	nil,                           // 153: mooring.agent.v1.IsolationRules.GradesEntry
+	nil,                           // 154: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 155: mooring.agent.v1.StatusReply.PodMemoryEntry
+	nil,                           // 156: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
+	nil,                           // 157: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 158: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 159: mooring.agent.v1.Record.TagsEntry
+	nil,                           // 160: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 161: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 162: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 163: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 164: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 165: mooring.agent.v1.CountedLately.WaitsEntry
+	nil,                           // 166: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 167: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 168: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 169: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 170: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 171: google.protobuf.Timestamp
+	(*InspectionPolicy)(nil),      // 172: mooring.agent.v1.InspectionPolicy
 }
 var file_agent_proto_depIdxs = []int32{
-	28,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
-	29,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
-	33,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
+	31,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
+	32,  // 1: mooring.agent.v1.ApplyRequest.size:type_name -> mooring.agent.v1.Size
+	36,  // 2: mooring.agent.v1.ApplyRequest.fault:type_name -> mooring.agent.v1.FaultSpec
 	2,   // 3: mooring.agent.v1.ApplyRequest.policy:type_name -> mooring.agent.v1.Policy
-	19,  // 4: mooring.agent.v1.ApplyRequest.fit:type_name -> mooring.agent.v1.Fit
-	26,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
-	16,  // 6: mooring.agent.v1.ApplyRequest.resize:type_name -> mooring.agent.v1.Resize
-	21,  // 7: mooring.agent.v1.ApplyRequest.keep_cache:type_name -> mooring.agent.v1.KeepCache
-	20,  // 8: mooring.agent.v1.ApplyRequest.burst:type_name -> mooring.agent.v1.Burst
-	22,  // 9: mooring.agent.v1.ApplyRequest.start_size:type_name -> mooring.agent.v1.StartSize
-	10,  // 10: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
-	9,   // 11: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
-	4,   // 12: mooring.agent.v1.Policy.isolation:type_name -> mooring.agent.v1.IsolationRules
-	3,   // 13: mooring.agent.v1.Policy.gateways:type_name -> mooring.agent.v1.GatewayTexts
-	146, // 14: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
-	7,   // 15: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
-	8,   // 16: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
-	163, // 17: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
-	164, // 18: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
-	164, // 19: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
-	13,  // 20: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
-	70,  // 21: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
-	12,  // 22: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
-	11,  // 23: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
-	5,   // 24: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
-	108, // 25: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
-	107, // 26: mooring.agent.v1.Declared.finding_rules:type_name -> mooring.agent.v1.FindingRule
-	165, // 27: mooring.agent.v1.Declared.inspection:type_name -> mooring.agent.v1.InspectionPolicy
-	30,  // 28: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
-	163, // 29: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	163, // 30: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	163, // 31: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
-	14,  // 32: mooring.agent.v1.StatementsPolicy.audit_rules:type_name -> mooring.agent.v1.AuditRule
-	83,  // 33: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
-	81,  // 34: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
-	27,  // 35: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
-	44,  // 36: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
-	18,  // 37: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
-	29,  // 38: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	163, // 39: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
-	17,  // 40: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	163, // 41: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
-	29,  // 42: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
-	29,  // 43: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	164, // 44: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	164, // 45: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
-	29,  // 46: mooring.agent.v1.StartSize.from:type_name -> mooring.agent.v1.Size
-	29,  // 47: mooring.agent.v1.StartSize.to:type_name -> mooring.agent.v1.Size
-	29,  // 48: mooring.agent.v1.StartSize.pod:type_name -> mooring.agent.v1.Size
-	164, // 49: mooring.agent.v1.PodMemory.exhausted:type_name -> google.protobuf.Timestamp
-	32,  // 50: mooring.agent.v1.IdleVolume.demand:type_name -> mooring.agent.v1.Demand
-	0,   // 51: mooring.agent.v1.Rejection.reason:type_name -> mooring.agent.v1.Rejection.Reason
-	29,  // 52: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	163, // 53: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	163, // 54: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
-	32,  // 55: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
-	32,  // 56: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
-	32,  // 57: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
-	164, // 58: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
-	147, // 59: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	163, // 60: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	164, // 61: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	163, // 62: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	163, // 63: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
-	84,  // 64: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	164, // 65: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
-	46,  // 66: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
-	83,  // 67: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
-	84,  // 68: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
-	85,  // 69: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
-	86,  // 70: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
-	88,  // 71: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
-	40,  // 72: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
-	24,  // 73: mooring.agent.v1.StatusReply.idle_volumes:type_name -> mooring.agent.v1.IdleVolume
-	148, // 74: mooring.agent.v1.StatusReply.pod_memory:type_name -> mooring.agent.v1.StatusReply.PodMemoryEntry
-	116, // 75: mooring.agent.v1.StatusReply.former_instances:type_name -> mooring.agent.v1.FormerInstance
-	39,  // 76: mooring.agent.v1.StatusReply.kubelet_bypass:type_name -> mooring.agent.v1.KubeletBypass
-	41,  // 77: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
-	42,  // 78: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
-	43,  // 79: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	164, // 80: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	164, // 81: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
-	44,  // 82: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	164, // 83: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	164, // 84: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
-	45,  // 85: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
-	45,  // 86: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
-	45,  // 87: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	163, // 88: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	163, // 89: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
-	81,  // 90: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
-	82,  // 91: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
-	62,  // 92: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
-	66,  // 93: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
-	67,  // 94: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
-	68,  // 95: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
-	69,  // 96: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
-	57,  // 97: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
-	56,  // 98: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
-	49,  // 99: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
-	50,  // 100: mooring.agent.v1.Instance.recent:type_name -> mooring.agent.v1.Recent
-	55,  // 101: mooring.agent.v1.Instance.volumes:type_name -> mooring.agent.v1.Volume
-	44,  // 102: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
-	18,  // 103: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
-	47,  // 104: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
-	105, // 105: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
-	108, // 106: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
-	6,   // 107: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
-	31,  // 108: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
-	48,  // 109: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
-	163, // 110: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	163, // 111: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	163, // 112: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
-	145, // 113: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
-	163, // 114: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
-	53,  // 115: mooring.agent.v1.Recent.shard_load:type_name -> mooring.agent.v1.ShardLoad
-	149, // 116: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
-	53,  // 117: mooring.agent.v1.ShardComparison.median:type_name -> mooring.agent.v1.ShardLoad
-	163, // 118: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
-	163, // 119: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
-	163, // 120: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	163, // 121: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	61,  // 122: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	60,  // 123: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
-	59,  // 124: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
-	164, // 125: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	163, // 126: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	150, // 127: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	163, // 128: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	163, // 129: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	145, // 130: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
-	63,  // 131: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	163, // 132: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	163, // 133: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	163, // 134: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	163, // 135: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	163, // 136: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	163, // 137: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	163, // 138: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	163, // 139: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	163, // 140: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	151, // 141: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	65,  // 142: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	163, // 143: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	163, // 144: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	64,  // 145: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	164, // 146: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	65,  // 147: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	63,  // 148: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	163, // 149: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
-	164, // 150: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
-	75,  // 151: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
-	76,  // 152: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
-	78,  // 153: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
-	163, // 154: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
-	73,  // 155: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	163, // 156: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
-	74,  // 157: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
-	163, // 158: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
-	163, // 159: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
-	164, // 160: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
-	77,  // 161: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
-	75,  // 162: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
-	164, // 163: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	163, // 164: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	163, // 165: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	163, // 166: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	63,  // 167: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	164, // 168: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	152, // 169: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
-	163, // 170: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	163, // 171: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	153, // 172: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	163, // 173: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	154, // 174: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	164, // 175: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	164, // 176: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	164, // 177: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	164, // 178: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	163, // 179: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	87,  // 180: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	155, // 181: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	164, // 182: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	88,  // 183: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	91,  // 184: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	95,  // 185: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	163, // 186: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	163, // 187: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	97,  // 188: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	156, // 189: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	163, // 190: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	157, // 191: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	98,  // 192: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	98,  // 193: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	99,  // 194: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	94,  // 195: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	145, // 196: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
-	64,  // 197: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
-	92,  // 198: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
-	73,  // 199: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
-	164, // 200: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
-	163, // 201: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
-	163, // 202: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
-	93,  // 203: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
-	163, // 204: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
-	163, // 205: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
-	163, // 206: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	158, // 207: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	163, // 208: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	96,  // 209: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	63,  // 210: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
-	63,  // 211: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	159, // 212: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	95,  // 213: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	163, // 214: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	96,  // 215: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	163, // 216: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	163, // 217: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	164, // 218: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	164, // 219: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	163, // 220: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	102, // 221: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	115, // 222: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
-	106, // 223: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
-	164, // 224: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	164, // 225: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	76,  // 226: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
-	103, // 227: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
-	104, // 228: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
-	102, // 229: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
-	106, // 230: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
-	163, // 231: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
-	109, // 232: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
-	163, // 233: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
-	164, // 234: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
-	164, // 235: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
-	101, // 236: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
-	140, // 237: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	117, // 238: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
-	90,  // 239: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
-	90,  // 240: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
-	113, // 241: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
-	78,  // 242: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
-	112, // 243: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
-	73,  // 244: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	68,  // 245: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
-	163, // 246: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
-	163, // 247: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
-	114, // 248: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
-	164, // 249: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
-	102, // 250: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
-	76,  // 251: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
-	164, // 252: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
-	164, // 253: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
-	164, // 254: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
-	163, // 255: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
-	63,  // 256: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
-	63,  // 257: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
-	163, // 258: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
-	164, // 259: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	120, // 260: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	121, // 261: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	124, // 262: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	163, // 263: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	164, // 264: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	164, // 265: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	129, // 266: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	128, // 267: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	127, // 268: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	164, // 269: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	164, // 270: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	163, // 271: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
-	163, // 272: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
-	95,  // 273: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
-	97,  // 274: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
-	134, // 275: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
-	137, // 276: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
-	137, // 277: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
-	163, // 278: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
-	163, // 279: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
-	102, // 280: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
-	136, // 281: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
-	163, // 282: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
-	163, // 283: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
-	163, // 284: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
-	164, // 285: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	140, // 286: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	102, // 287: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	139, // 288: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	57,  // 289: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	133, // 290: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
-	58,  // 291: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
-	164, // 292: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	164, // 293: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	164, // 294: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	163, // 295: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	163, // 296: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	163, // 297: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	160, // 298: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	163, // 299: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	161, // 300: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	99,  // 301: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	145, // 302: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	141, // 303: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	163, // 304: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	63,  // 305: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
-	63,  // 306: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	163, // 307: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
-	163, // 308: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	142, // 309: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	163, // 310: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	162, // 311: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	23,  // 312: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
-	54,  // 313: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
-	163, // 314: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	163, // 315: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	163, // 316: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	1,   // 317: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	34,  // 318: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	35,  // 319: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	36,  // 320: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	89,  // 321: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	100, // 322: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	71,  // 323: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
-	118, // 324: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	122, // 325: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	125, // 326: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	132, // 327: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	110, // 328: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
-	79,  // 329: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	130, // 330: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	143, // 331: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	51,  // 332: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
-	15,  // 333: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	38,  // 334: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	38,  // 335: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	37,  // 336: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	90,  // 337: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	101, // 338: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	72,  // 339: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	119, // 340: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	123, // 341: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	126, // 342: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	138, // 343: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	111, // 344: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	80,  // 345: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	131, // 346: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	144, // 347: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	52,  // 348: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
-	333, // [333:349] is the sub-list for method output_type
-	317, // [317:333] is the sub-list for method input_type
-	317, // [317:317] is the sub-list for extension type_name
-	317, // [317:317] is the sub-list for extension extendee
-	0,   // [0:317] is the sub-list for field type_name
+	22,  // 4: mooring.agent.v1.ApplyRequest.fit:type_name -> mooring.agent.v1.Fit
+	29,  // 5: mooring.agent.v1.ApplyRequest.reserve:type_name -> mooring.agent.v1.Reserve
+	19,  // 6: mooring.agent.v1.ApplyRequest.resize:type_name -> mooring.agent.v1.Resize
+	24,  // 7: mooring.agent.v1.ApplyRequest.keep_cache:type_name -> mooring.agent.v1.KeepCache
+	23,  // 8: mooring.agent.v1.ApplyRequest.burst:type_name -> mooring.agent.v1.Burst
+	25,  // 9: mooring.agent.v1.ApplyRequest.start_size:type_name -> mooring.agent.v1.StartSize
+	13,  // 10: mooring.agent.v1.Policy.instances:type_name -> mooring.agent.v1.Declared
+	12,  // 11: mooring.agent.v1.Policy.lines:type_name -> mooring.agent.v1.Lines
+	7,   // 12: mooring.agent.v1.Policy.isolation:type_name -> mooring.agent.v1.IsolationRules
+	6,   // 13: mooring.agent.v1.Policy.gateways:type_name -> mooring.agent.v1.GatewayTexts
+	3,   // 14: mooring.agent.v1.Policy.conflicts:type_name -> mooring.agent.v1.PodPolicies
+	16,  // 15: mooring.agent.v1.PodPolicies.statements:type_name -> mooring.agent.v1.StatementsPolicy
+	76,  // 16: mooring.agent.v1.PodPolicies.sessions:type_name -> mooring.agent.v1.SessionsPolicy
+	153, // 17: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
+	10,  // 18: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
+	11,  // 19: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
+	170, // 20: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
+	171, // 21: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
+	171, // 22: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
+	16,  // 23: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
+	76,  // 24: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
+	15,  // 25: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
+	14,  // 26: mooring.agent.v1.Declared.directories:type_name -> mooring.agent.v1.Directory
+	8,   // 27: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
+	114, // 28: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
+	113, // 29: mooring.agent.v1.Declared.finding_rules:type_name -> mooring.agent.v1.FindingRule
+	172, // 30: mooring.agent.v1.Declared.inspection:type_name -> mooring.agent.v1.InspectionPolicy
+	33,  // 31: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
+	170, // 32: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	170, // 33: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	170, // 34: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	17,  // 35: mooring.agent.v1.StatementsPolicy.audit_rules:type_name -> mooring.agent.v1.AuditRule
+	89,  // 36: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
+	87,  // 37: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
+	30,  // 38: mooring.agent.v1.ApplyReply.fitting:type_name -> mooring.agent.v1.Fitting
+	47,  // 39: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
+	21,  // 40: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
+	32,  // 41: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
+	170, // 42: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	20,  // 43: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
+	170, // 44: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	32,  // 45: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
+	32,  // 46: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
+	171, // 47: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	171, // 48: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	32,  // 49: mooring.agent.v1.StartSize.from:type_name -> mooring.agent.v1.Size
+	32,  // 50: mooring.agent.v1.StartSize.to:type_name -> mooring.agent.v1.Size
+	32,  // 51: mooring.agent.v1.StartSize.pod:type_name -> mooring.agent.v1.Size
+	171, // 52: mooring.agent.v1.PodMemory.exhausted:type_name -> google.protobuf.Timestamp
+	35,  // 53: mooring.agent.v1.IdleVolume.demand:type_name -> mooring.agent.v1.Demand
+	0,   // 54: mooring.agent.v1.Rejection.reason:type_name -> mooring.agent.v1.Rejection.Reason
+	32,  // 55: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
+	170, // 56: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	170, // 57: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
+	35,  // 58: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
+	35,  // 59: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
+	35,  // 60: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
+	171, // 61: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
+	154, // 62: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	170, // 63: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	171, // 64: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	170, // 65: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	170, // 66: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	90,  // 67: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
+	171, // 68: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	49,  // 69: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
+	89,  // 70: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
+	90,  // 71: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
+	91,  // 72: mooring.agent.v1.StatusReply.collectors:type_name -> mooring.agent.v1.Collector
+	92,  // 73: mooring.agent.v1.StatusReply.nodes:type_name -> mooring.agent.v1.NumaNode
+	94,  // 74: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
+	43,  // 75: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
+	27,  // 76: mooring.agent.v1.StatusReply.idle_volumes:type_name -> mooring.agent.v1.IdleVolume
+	155, // 77: mooring.agent.v1.StatusReply.pod_memory:type_name -> mooring.agent.v1.StatusReply.PodMemoryEntry
+	122, // 78: mooring.agent.v1.StatusReply.former_instances:type_name -> mooring.agent.v1.FormerInstance
+	42,  // 79: mooring.agent.v1.StatusReply.kubelet_bypass:type_name -> mooring.agent.v1.KubeletBypass
+	44,  // 80: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
+	45,  // 81: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
+	46,  // 82: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
+	171, // 83: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	171, // 84: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	47,  // 85: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
+	171, // 86: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	171, // 87: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	48,  // 88: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
+	48,  // 89: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
+	48,  // 90: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
+	170, // 91: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	170, // 92: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	87,  // 93: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
+	88,  // 94: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
+	68,  // 95: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
+	72,  // 96: mooring.agent.v1.Instance.transactions:type_name -> mooring.agent.v1.Transactions
+	73,  // 97: mooring.agent.v1.Instance.open:type_name -> mooring.agent.v1.OpenWork
+	74,  // 98: mooring.agent.v1.Instance.errors:type_name -> mooring.agent.v1.ErrorCount
+	75,  // 99: mooring.agent.v1.Instance.digests:type_name -> mooring.agent.v1.Digest
+	60,  // 100: mooring.agent.v1.Instance.active:type_name -> mooring.agent.v1.Active
+	59,  // 101: mooring.agent.v1.Instance.tls_text:type_name -> mooring.agent.v1.TLSText
+	52,  // 102: mooring.agent.v1.Instance.load:type_name -> mooring.agent.v1.Load
+	53,  // 103: mooring.agent.v1.Instance.recent:type_name -> mooring.agent.v1.Recent
+	58,  // 104: mooring.agent.v1.Instance.volumes:type_name -> mooring.agent.v1.Volume
+	47,  // 105: mooring.agent.v1.Instance.last_move:type_name -> mooring.agent.v1.LastMove
+	21,  // 106: mooring.agent.v1.Instance.resizing:type_name -> mooring.agent.v1.Resizing
+	50,  // 107: mooring.agent.v1.Instance.runtime_spec:type_name -> mooring.agent.v1.RuntimeSpec
+	111, // 108: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
+	114, // 109: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
+	9,   // 110: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
+	34,  // 111: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
+	63,  // 112: mooring.agent.v1.Instance.configured:type_name -> mooring.agent.v1.Configured
+	51,  // 113: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
+	170, // 114: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	170, // 115: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	170, // 116: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
+	152, // 117: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
+	170, // 118: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
+	56,  // 119: mooring.agent.v1.Recent.shard_load:type_name -> mooring.agent.v1.ShardLoad
+	156, // 120: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
+	56,  // 121: mooring.agent.v1.ShardComparison.median:type_name -> mooring.agent.v1.ShardLoad
+	170, // 122: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
+	170, // 123: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
+	170, // 124: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	170, // 125: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	67,  // 126: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	66,  // 127: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
+	61,  // 128: mooring.agent.v1.Active.durability:type_name -> mooring.agent.v1.Durability
+	62,  // 129: mooring.agent.v1.Durability.standbys:type_name -> mooring.agent.v1.Standby
+	65,  // 130: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
+	171, // 131: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	170, // 132: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	157, // 133: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	170, // 134: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	170, // 135: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	152, // 136: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	69,  // 137: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 138: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	170, // 139: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	170, // 140: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	170, // 141: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	170, // 142: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	170, // 143: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	170, // 144: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	170, // 145: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	170, // 146: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	158, // 147: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	71,  // 148: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	170, // 149: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	170, // 150: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	70,  // 151: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
+	171, // 152: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	71,  // 153: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	69,  // 154: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 155: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	171, // 156: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	81,  // 157: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
+	82,  // 158: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
+	84,  // 159: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
+	170, // 160: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	79,  // 161: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	170, // 162: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
+	80,  // 163: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
+	170, // 164: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	170, // 165: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	171, // 166: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	83,  // 167: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
+	81,  // 168: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
+	171, // 169: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	170, // 170: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	170, // 171: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	170, // 172: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	69,  // 173: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
+	171, // 174: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	159, // 175: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
+	170, // 176: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	170, // 177: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	160, // 178: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	170, // 179: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	161, // 180: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	171, // 181: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	171, // 182: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	171, // 183: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	171, // 184: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	170, // 185: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	93,  // 186: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	162, // 187: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	171, // 188: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	94,  // 189: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	97,  // 190: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	101, // 191: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	170, // 192: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	170, // 193: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	103, // 194: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	163, // 195: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	170, // 196: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	164, // 197: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	104, // 198: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	104, // 199: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	105, // 200: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	100, // 201: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
+	152, // 202: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	70,  // 203: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
+	98,  // 204: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
+	79,  // 205: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
+	171, // 206: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
+	170, // 207: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
+	170, // 208: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
+	99,  // 209: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
+	170, // 210: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
+	170, // 211: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
+	170, // 212: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	165, // 213: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	170, // 214: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	102, // 215: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	69,  // 216: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 217: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
+	166, // 218: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	101, // 219: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	170, // 220: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	102, // 221: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	170, // 222: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	170, // 223: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	171, // 224: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	171, // 225: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	170, // 226: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	108, // 227: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	121, // 228: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
+	112, // 229: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
+	171, // 230: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	171, // 231: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	82,  // 232: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
+	109, // 233: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
+	110, // 234: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
+	171, // 235: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
+	108, // 236: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
+	112, // 237: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
+	170, // 238: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	115, // 239: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
+	170, // 240: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	171, // 241: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	171, // 242: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
+	107, // 243: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	147, // 244: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	123, // 245: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	96,  // 246: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	96,  // 247: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
+	119, // 248: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
+	84,  // 249: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
+	118, // 250: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
+	79,  // 251: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	74,  // 252: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
+	170, // 253: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
+	170, // 254: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
+	120, // 255: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
+	171, // 256: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
+	108, // 257: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
+	82,  // 258: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
+	171, // 259: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
+	171, // 260: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
+	171, // 261: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
+	170, // 262: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	69,  // 263: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 264: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 265: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
+	171, // 266: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	126, // 267: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	127, // 268: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	130, // 269: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	170, // 270: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	171, // 271: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	171, // 272: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	135, // 273: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	134, // 274: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	133, // 275: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	171, // 276: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	171, // 277: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	170, // 278: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
+	170, // 279: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	101, // 280: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	103, // 281: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	140, // 282: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	143, // 283: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	143, // 284: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	170, // 285: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	170, // 286: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	108, // 287: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	142, // 288: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
+	170, // 289: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
+	170, // 290: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
+	170, // 291: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	171, // 292: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	147, // 293: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	108, // 294: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	146, // 295: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	60,  // 296: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	139, // 297: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	64,  // 298: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
+	145, // 299: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
+	171, // 300: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	171, // 301: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	171, // 302: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	170, // 303: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	170, // 304: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	170, // 305: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	167, // 306: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	170, // 307: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	168, // 308: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	105, // 309: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	152, // 310: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	148, // 311: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	170, // 312: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	69,  // 313: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 314: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 315: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
+	170, // 316: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	149, // 317: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	170, // 318: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	169, // 319: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	26,  // 320: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
+	57,  // 321: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
+	170, // 322: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	170, // 323: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	170, // 324: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	1,   // 325: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	37,  // 326: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	38,  // 327: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	39,  // 328: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	95,  // 329: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	106, // 330: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	77,  // 331: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	124, // 332: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	128, // 333: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	131, // 334: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	138, // 335: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	116, // 336: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	85,  // 337: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	136, // 338: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	150, // 339: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	4,   // 340: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
+	54,  // 341: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
+	18,  // 342: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	41,  // 343: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	41,  // 344: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	40,  // 345: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	96,  // 346: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	107, // 347: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	78,  // 348: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	125, // 349: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	129, // 350: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	132, // 351: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	144, // 352: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	117, // 353: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	86,  // 354: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	137, // 355: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	151, // 356: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	5,   // 357: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
+	55,  // 358: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
+	342, // [342:359] is the sub-list for method output_type
+	325, // [325:342] is the sub-list for method input_type
+	325, // [325:325] is the sub-list for extension type_name
+	325, // [325:325] is the sub-list for extension extendee
+	0,   // [0:325] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -15305,29 +16004,30 @@ func file_agent_proto_init() {
 		(*ApplyRequest_Burst)(nil),
 		(*ApplyRequest_StartSize)(nil),
 	}
-	file_agent_proto_msgTypes[18].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[27].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[28].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[40].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[45].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[21].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[30].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[31].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[43].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[48].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[49].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[56].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[80].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[90].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[116].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[136].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[138].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[139].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[140].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[143].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[51].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[52].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[59].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[62].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[86].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[96].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[122].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[142].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[145].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[146].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[147].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[150].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   162,
+			NumMessages:   169,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

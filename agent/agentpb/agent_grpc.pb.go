@@ -43,6 +43,7 @@ const (
 	Agent_Records_FullMethodName      = "/mooring.agent.v1.Agent/Records"
 	Agent_Reach_FullMethodName        = "/mooring.agent.v1.Agent/Reach"
 	Agent_Where_FullMethodName        = "/mooring.agent.v1.Agent/Where"
+	Agent_Metrics_FullMethodName      = "/mooring.agent.v1.Agent/Metrics"
 )
 
 // AgentClient is the client API for Agent service.
@@ -90,6 +91,8 @@ type AgentClient interface {
 	// Where returns how the memory of an instance's processes is distributed over NUMA nodes. It reads their page tables,
 	// so do not call it frequently.
 	Where(ctx context.Context, in *WhereRequest, opts ...grpc.CallOption) (*WhereReply, error)
+	// Metrics returns some of the metrics that a scrape without a token gets.
+	Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsReply, error)
 }
 
 type agentClient struct {
@@ -268,6 +271,16 @@ func (c *agentClient) Where(ctx context.Context, in *WhereRequest, opts ...grpc.
 	return out, nil
 }
 
+func (c *agentClient) Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(MetricsReply)
+	err := c.cc.Invoke(ctx, Agent_Metrics_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AgentServer is the server API for Agent service.
 // All implementations must embed UnimplementedAgentServer
 // for forward compatibility.
@@ -313,6 +326,8 @@ type AgentServer interface {
 	// Where returns how the memory of an instance's processes is distributed over NUMA nodes. It reads their page tables,
 	// so do not call it frequently.
 	Where(context.Context, *WhereRequest) (*WhereReply, error)
+	// Metrics returns some of the metrics that a scrape without a token gets.
+	Metrics(context.Context, *MetricsRequest) (*MetricsReply, error)
 	mustEmbedUnimplementedAgentServer()
 }
 
@@ -367,6 +382,9 @@ func (UnimplementedAgentServer) Reach(context.Context, *ReachRequest) (*ReachRep
 }
 func (UnimplementedAgentServer) Where(context.Context, *WhereRequest) (*WhereReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Where not implemented")
+}
+func (UnimplementedAgentServer) Metrics(context.Context, *MetricsRequest) (*MetricsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Metrics not implemented")
 }
 func (UnimplementedAgentServer) mustEmbedUnimplementedAgentServer() {}
 func (UnimplementedAgentServer) testEmbeddedByValue()               {}
@@ -645,6 +663,24 @@ func _Agent_Where_Handler(srv interface{}, ctx context.Context, dec func(interfa
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Agent_Metrics_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MetricsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).Metrics(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_Metrics_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).Metrics(ctx, req.(*MetricsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Agent_ServiceDesc is the grpc.ServiceDesc for Agent service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -703,6 +739,10 @@ var Agent_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Where",
 			Handler:    _Agent_Where_Handler,
+		},
+		{
+			MethodName: "Metrics",
+			Handler:    _Agent_Metrics_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

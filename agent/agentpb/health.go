@@ -14,11 +14,14 @@ const (
 	HealthOK       = "ok"
 )
 
-// Worst returns the most important active finding, or nil.
+// Open reports whether a finding's problem continues.
+func (f *Finding) Open() bool { return f.GetUntil() == nil && f.GetRecovered() == nil }
+
+// Worst returns the most important open finding, or nil.
 func (d *Diagnosis) Worst() (worst *Finding) {
 	for _, f := range d.GetFindings() {
 		switch {
-		case f.GetUntil() != nil:
+		case !f.Open():
 		case worst == nil,
 			f.GetSeverity() != worst.GetSeverity() && f.GetSeverity() == HealthCritical,
 			f.GetSeverity() == worst.GetSeverity() && f.GetKind() == d.GetLeading():

@@ -365,7 +365,11 @@ type InspectReply struct {
 	Settings map[string]string `protobuf:"bytes,6,rep,name=settings,proto3" json:"settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Checks   []*CheckResult    `protobuf:"bytes,7,rep,name=checks,proto3" json:"checks,omitempty"`
 	// changes starts with the oldest.
-	Changes       []*InspectionChange `protobuf:"bytes,8,rep,name=changes,proto3" json:"changes,omitempty"`
+	Changes []*InspectionChange `protobuf:"bytes,8,rep,name=changes,proto3" json:"changes,omitempty"`
+	// known_since is the time from which the agent knows all changes.
+	KnownSince *timestamppb.Timestamp `protobuf:"bytes,20,opt,name=known_since,json=knownSince,proto3" json:"known_since,omitempty"`
+	// changes_lost is true if it has lost some from the requested period.
+	ChangesLost   bool `protobuf:"varint,21,opt,name=changes_lost,json=changesLost,proto3" json:"changes_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -454,6 +458,20 @@ func (x *InspectReply) GetChanges() []*InspectionChange {
 		return x.Changes
 	}
 	return nil
+}
+
+func (x *InspectReply) GetKnownSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.KnownSince
+	}
+	return nil
+}
+
+func (x *InspectReply) GetChangesLost() bool {
+	if x != nil {
+		return x.ChangesLost
+	}
+	return false
 }
 
 // CheckResult is the result of one rule.
@@ -783,7 +801,7 @@ const file_inspection_proto_rawDesc = "" +
 	"not_before\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x12\x18\n" +
 	"\arefresh\x18\x04 \x01(\bR\arefresh\x12?\n" +
 	"\rchanges_since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\fchangesSince\x12\x17\n" +
-	"\ano_text\x18\x06 \x01(\bR\x06noText\"\xc8\x03\n" +
+	"\ano_text\x18\x06 \x01(\bR\x06noText\"\xa8\x04\n" +
 	"\fInspectReply\x12 \n" +
 	"\vunavailable\x18\x01 \x01(\tR\vunavailable\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\bR\arunning\x12.\n" +
@@ -792,7 +810,10 @@ const file_inspection_proto_rawDesc = "" +
 	"\aversion\x18\x05 \x01(\tR\aversion\x12H\n" +
 	"\bsettings\x18\x06 \x03(\v2,.mooring.agent.v1.InspectReply.SettingsEntryR\bsettings\x125\n" +
 	"\x06checks\x18\a \x03(\v2\x1d.mooring.agent.v1.CheckResultR\x06checks\x12<\n" +
-	"\achanges\x18\b \x03(\v2\".mooring.agent.v1.InspectionChangeR\achanges\x1a;\n" +
+	"\achanges\x18\b \x03(\v2\".mooring.agent.v1.InspectionChangeR\achanges\x12;\n" +
+	"\vknown_since\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"knownSince\x12!\n" +
+	"\fchanges_lost\x18\x15 \x01(\bR\vchangesLost\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc6\x02\n" +
@@ -865,17 +886,18 @@ var file_inspection_proto_depIdxs = []int32{
 	9,  // 9: mooring.agent.v1.InspectReply.settings:type_name -> mooring.agent.v1.InspectReply.SettingsEntry
 	4,  // 10: mooring.agent.v1.InspectReply.checks:type_name -> mooring.agent.v1.CheckResult
 	6,  // 11: mooring.agent.v1.InspectReply.changes:type_name -> mooring.agent.v1.InspectionChange
-	5,  // 12: mooring.agent.v1.CheckResult.items:type_name -> mooring.agent.v1.CheckItem
-	5,  // 13: mooring.agent.v1.CheckResult.exempt:type_name -> mooring.agent.v1.CheckItem
-	10, // 14: mooring.agent.v1.CheckItem.idle:type_name -> google.protobuf.Duration
-	11, // 15: mooring.agent.v1.InspectionChange.time:type_name -> google.protobuf.Timestamp
-	2,  // 16: mooring.agent.v1.Inspections.Inspect:input_type -> mooring.agent.v1.InspectRequest
-	3,  // 17: mooring.agent.v1.Inspections.Inspect:output_type -> mooring.agent.v1.InspectReply
-	17, // [17:18] is the sub-list for method output_type
-	16, // [16:17] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	11, // 12: mooring.agent.v1.InspectReply.known_since:type_name -> google.protobuf.Timestamp
+	5,  // 13: mooring.agent.v1.CheckResult.items:type_name -> mooring.agent.v1.CheckItem
+	5,  // 14: mooring.agent.v1.CheckResult.exempt:type_name -> mooring.agent.v1.CheckItem
+	10, // 15: mooring.agent.v1.CheckItem.idle:type_name -> google.protobuf.Duration
+	11, // 16: mooring.agent.v1.InspectionChange.time:type_name -> google.protobuf.Timestamp
+	2,  // 17: mooring.agent.v1.Inspections.Inspect:input_type -> mooring.agent.v1.InspectRequest
+	3,  // 18: mooring.agent.v1.Inspections.Inspect:output_type -> mooring.agent.v1.InspectReply
+	18, // [18:19] is the sub-list for method output_type
+	17, // [17:18] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_inspection_proto_init() }

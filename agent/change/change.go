@@ -76,14 +76,14 @@ type FileChange struct {
 
 // NetRule describes a network fault on the packets that an instance receives and sends.
 type NetRule struct {
-	// Namespace is the network namespace on whose interfaces the rule acts. If it is nil, as in the journals of
-	// earlier releases, the rule acts on the host's end of a veth pair, which Link and Name identify.
+	// Namespace is the network namespace on whose interfaces the rule acts. A stored rule without one
+	// acted on the host's end of a veth pair, which Link and Name identify.
 	Namespace *NetNamespace `json:"namespace,omitempty"`
 	// Sockets selects the instance's traffic if Namespace is the host's.
 	Sockets *NetSockets `json:"sockets,omitempty"`
 	// Link is the interface index in the agent's network namespace.
 	Link int `json:"link"`
-	// Name is the interface name, which is checked against Link before every operation. Prepare sets it.
+	// Name is the name of that interface.
 	Name string `json:"name"`
 	// Place is the rule's slot on the interface, starting at 0. Concurrent rules use different slots.
 	Place int `json:"place,omitempty"`

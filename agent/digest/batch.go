@@ -27,21 +27,20 @@ type Member struct {
 	Hash   uint64
 }
 
-// batch returns the digest of a batch. It has no audit class, because the kernel classifies the members.
-func (t *Table) batch(in *instance, x Text) Kept {
+// describeBatch returns the digest of a batch. It has no audit class, because the kernel classifies the members.
+func describeBatch(members []Kept, incomplete bool) Kept {
 	b := Kept{Operation: state.OperationBatch}
-	texts, incomplete := map[uint64]string{}, x.MoreMembers
-	for _, m := range x.Members {
-		k, ok := t.lookUp(in, m.Number, m.Hash)
-		if !ok {
-			incomplete = true
-			continue
+	byKey := map[uint64]Kept{}
+	for _, m := range members {
+		if byKey[m.Key].Text == "" {
+			byKey[m.Key] = m
 		}
-		texts[k.Key] = cmp.Or(texts[k.Key], k.Text)
-		b.Privileges = b.Privileges || k.Privileges
+		b.Privileges = b.Privileges || m.Privileges
 	}
+	b.members = slices.Sorted(maps.Keys(byKey))
+
 	key := []byte(batchPrefix)
-	for _, member := range slices.Sorted(maps.Keys(texts)) {
+	for _, member := range b.members {
 		key = binary.BigEndian.AppendUint64(key, member)
 	}
 	if incomplete {
@@ -49,7 +48,18 @@ func (t *Table) batch(in *instance, x Text) Kept {
 	}
 	h := fnv.New64a()
 	h.Write(key)
-	b.Key, b.Text = h.Sum64(), batchText(slices.Sorted(maps.Values(texts)), incomplete)
+	b.Key = h.Sum64()
+
+	textAt := func(evidence Evidence) string {
+		var texts []string
+		for _, m := range byKey {
+			texts = append(texts, m.cover.with(evidence).show(m.Text))
+		}
+		slices.Sort(texts)
+		return batchText(texts, incomplete)
+	}
+	b.Text = textAt(Accepted)
+	b.cover = cover{parts: &textParts{outline: textAt(Pending), guarded: textAt(Undisputed)}}
 	return b
 }
 

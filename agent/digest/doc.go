@@ -39,6 +39,14 @@
 // digest. Their time, rows and errors count under a batch digest, whose key is derived from the set of
 // its members. A text of several statements is its own batch digest (several.go).
 //
+// # Publishing
+//
+// In a text that is not valid SQL, what looks like a name can be a value. So a digest shows its whole text only after
+// the server has accepted it, as a record or the kernel's counters prove. Until then, Evidence selects a part of it.
+//
+// Texts of one digest can differ in the accounts that they change, and in the tables of a part that normalization
+// omits. If records need that detail, the kernel does not learn the text, and so sends it for each call (detail.go).
+//
 // # Limits
 //
 // An instance has at most maxNumbers digests. The capacity of the node follows demand. In a full table, an

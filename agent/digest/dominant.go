@@ -59,6 +59,7 @@ func (c *candidateSet) enter(k Kept, hash uint64, one *counts) bool {
 		found = &candidate{Kept: k, hash: hash}
 		c.candidates[k.Key] = found
 	}
+	found.cover = found.cover.with(k.cover.evidence)
 	found.counts.add(one)
 	return true
 }

@@ -1,11 +1,9 @@
 package digest
 
 import (
-	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"strings"
 	"syscall"
 	"time"
 
@@ -33,6 +31,8 @@ type Text struct {
 	Decoded []byte
 	// Session is true if the text affects the state of its session. Its classes then include state.AuditSession.
 	Session bool
+	// Sender is the connection that has sent the text, as in Statement.Connection.
+	Sender uint64
 }
 
 func (x *Text) readable() []byte {
@@ -61,6 +61,12 @@ type Statement struct {
 	Batched   bool
 	Abandoned bool
 	Time      state.TimeSplit
+	// Aborted is true if the connection ended before the reply. Code is the error of a Failed statement.
+	Aborted bool
+	Code    string
+	// Several is true if the request had further statements.
+	Several    bool
+	Connection uint64
 }
 
 func (s *Statement) counts() counts {
@@ -86,7 +92,7 @@ func (s *Statement) counts() counts {
 type Known struct {
 	// Digest is the statement's own state.Digest.ID, even if that digest is not in the top list.
 	Digest string
-	// Text is the normalized text. It is empty if the text is unknown or must not be stored.
+	// Text is what may be published of the normalized text. It is empty if the text is unknown or must not be stored.
 	Text string
 	// Privileges is true if the statement changes permissions. It is valid whenever the table has
 	// received the text, even if the text is not stored.
@@ -95,102 +101,119 @@ type Known struct {
 	Holds state.Audit
 	// Statements is the number of statements in the text, or 0 if it is not known to have several.
 	Statements uint32
-	// Tables is set even if Text is hidden. It is empty for a batch.
-	Tables sqltext.TableUses
+	// Tables is set even if Text is hidden. It is empty for a batch. ShownTables has those that may be published.
+	Tables, ShownTables sqltext.TableUses
+	// Partitions are those that the statement creates or attaches.
+	Partitions []sqltext.Partition
 	// Change is true if the statement changes the schema or permissions. It requires Server.Changes.
 	Change bool
 }
 
-// Text assigns a number to the text's digest, and maps the text's hash to that number in the kernel.
+// Text assigns a number to the text's digest, and maps the text's hash to that number in the kernel. It reads the text
+// without the table's lock, so that no text can delay a tick.
 func (t *Table) Text(x Text) {
+	server, members, ok := t.receive(&x)
+	if !ok {
+		return
+	}
+
+	if len(x.Members) > 0 || x.MoreMembers {
+		b := describeBatch(members, x.MoreMembers || len(members) < len(x.Members))
+		t.add(&x, textInfo{key: b.Key, batch: true}, &b)
+		return
+	}
+
+	s, describe := server.identify(x)
+	if t.add(&x, s, nil) {
+		return
+	}
+	k := describe()
+	if !x.Truncated { // otherwise the kernel counts its statements
+		k.script = server.split(x.readable())
+	}
+	t.add(&x, s, &k)
+}
+
+// receive counts a text. It returns the settings of its instance, and the known members of a batch.
+func (t *Table) receive(x *Text) (server Server, members []Kept, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.stats.Texts++
 	in, ok := t.instances[x.ID]
 	if !ok || in.Off {
-		return
+		return Server{}, nil, false
 	}
-	in.changed = true
-	s, describe := t.identify(in, x)
+	for _, m := range x.Members {
+		if k, found := t.lookUp(in, m.Number, m.Hash); found {
+			members = append(members, k)
+		}
+	}
+	return in.Server, members, true
+}
+
+// add enters a text. Describing one is expensive and rarely needed, so k can be nil. If it is needed, add then does
+// nothing and returns false.
+func (t *Table) add(x *Text, s textInfo, k *Kept) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	in, ok := t.instances[x.ID]
+	if !ok || in.Off {
+		return true
+	}
 	e, ok := in.byKey[s.key]
+	// A complete and a truncated statement can share a key. The text must then be marked as truncated.
+	undescribed := !ok || !e.described || x.Truncated && !e.truncated
+	if undescribed && k == nil {
+		return false
+	}
+
+	in.changed = true
+	s.detail = in.noteDetail(x, s.detail)
 	if !ok {
 		again := t.recent.markSeen(in.serial, s.key)
 		if e, ok = t.admit(in, s.key, again); !ok {
-			t.overflow(in, x, s, describe, again)
-			return
+			t.overflow(in, x, s, *k, again)
+			return true
 		}
 	}
+
 	e.active, e.hash = t.now(), x.Hash
-	// A complete and a truncated statement can share a key. The text must then be marked as truncated.
-	if !e.described || x.Truncated && !e.truncated {
-		k := describe()
-		e.described, e.truncated, e.privileges = true, x.Truncated, e.privileges || k.Privileges
-		e.setOperation(k.Operation)
-		e.tables = k.Tables
-		in.setText(e, k.Text)
-		if x.Truncated {
-			e.script = script{} // the kernel counts its statements
-		} else {
-			in.split(e, x.readable())
-		}
+	if undescribed {
+		in.describe(e, k, x.Truncated)
 	}
 	// Texts of one digest can differ after the point where normalization stops, so merge their classes.
 	e.holds |= s.holds
+	e.varies = e.varies || s.detail.hasTables()
 	s.privileges = e.privileges
 	t.recent.remember(in.serial, x.Hash, s)
 	if x.Prepared {
 		in.prepare(x.Hash, s)
 	}
 	t.mapText(in, x.Hash, e, s)
+	return true
 }
 
-// identify returns the key and audit classes of a text. The full description is expensive, so it is
-// returned as a function.
-func (t *Table) identify(in *instance, x Text) (textInfo, func() Kept) {
-	if len(x.Members) > 0 || x.MoreMembers {
-		b := t.batch(in, x)
-		return textInfo{key: b.Key, batch: true}, func() Kept { return b }
+// describe gives a digest the description of one of its texts.
+func (in *instance) describe(e *entry, k *Kept, truncated bool) {
+	// The text of a restored digest can be a part of this one, and then its evidence does not apply.
+	evidence := Pending
+	if e.described {
+		evidence = e.cover.evidence
 	}
-	return in.identify(x)
-}
 
-func (in *instance) lexer(truncated bool) Lexer {
-	if truncated || in.WholeLexer == nil {
-		return in.Lexer
-	}
-	return in.WholeLexer
-}
-
-// preparer is a Lexer that can answer all questions about a text from one pass over it.
-type preparer interface {
-	// For returns a Lexer that is valid only for this text.
-	For(text []byte) Lexer
-}
-
-func (in *instance) identify(x Text) (textInfo, func() Kept) {
-	lexer := in.lexer(x.Truncated)
-	var holds state.Audit
-	if x.Decoded != nil {
-		// The original bytes count too, so that a client cannot hide a statement behind a false character set.
-		holds = lexer.Holds(x.Text)
-		x.Text = x.Decoded
-	}
-	if p, ok := lexer.(preparer); ok {
-		lexer = p.For(x.Text)
-	}
-	holds |= lexer.Holds(x.Text)
-	if x.Session {
-		holds |= state.AuditSession
-	}
-	if in.FoldTables {
-		lexer = foldTables(lexer, x.Text)
-	}
-	s := textInfo{key: lexer.Key(x.Text), holds: holds}
-	return s, func() Kept {
-		k := describe(lexer, x, s)
-		k.Tables = in.tablesOf(lexer, &x, k.Text)
-		return k
-	}
+	e.described = true
+	e.truncated = truncated
+	e.privileges = e.privileges || k.Privileges
+	e.setOperation(k.Operation)
+	e.tables = k.Tables
+	e.partitions = k.partitions
+	e.members = k.members
+	e.temporary = k.temporary
+	e.setScript(k.script)
+	e.cover = k.cover.with(evidence)
+	in.setText(e, k.Text)
 }
 
 // prepare caches a prepared statement, whose text arrives only once. The entry stays until the same
@@ -215,12 +238,15 @@ func (t *Table) cachedText(in *instance, hash uint64) (textInfo, bool) {
 // Two kinds of text get no number in the kernel, so that the kernel keeps sending them. One is a new
 // text: most never recur, and one that does can replace another digest. The other is one whose
 // statements have records, which need the text: DDL, and those with a table of an audit rule.
-func (t *Table) overflow(in *instance, x Text, s textInfo, describe func() Kept, again bool) {
+func (t *Table) overflow(in *instance, x *Text, s textInfo, k Kept, again bool) {
 	t.stats.Overflowed++
-	k := describe()
+	if earlier, ok := t.overflowed.find(in.serial, s.key); ok {
+		k.cover = k.cover.with(earlier.cover.evidence)
+	}
 	s.privileges = k.Privileges
 	s.change = k.isChange()
-	change := s.holds&state.AuditDDL != 0 && in.audits(s.holds) || in.Changes && s.change || hasRuleTable(in.rules, k.Tables)
+	change := s.holds&state.AuditDDL != 0 && in.audits(s.holds) || in.Changes && s.change ||
+		hasRuleTable(in.rules, k.Tables) || in.needsEachText(s.detail)
 	if change || x.Prepared {
 		s.tables = k.Tables
 	}
@@ -228,7 +254,7 @@ func (t *Table) overflow(in *instance, x Text, s textInfo, describe func() Kept,
 		in.prepare(x.Hash, s)
 	}
 	if change {
-		s.text = k.Text
+		s.text, s.cover = k.Text, k.cover
 	}
 	if in.NoText {
 		k.Text = ""
@@ -258,44 +284,22 @@ func (t *Table) countKernelError(err error) {
 	}
 }
 
-// describe derives a digest's description from a statement text.
-func describe(lexer Lexer, x Text, s textInfo) Kept {
-	k := Kept{Key: s.key, Operation: x.Operation, Privileges: lexer.Privileges(x.Text), Holds: s.holds}
-	if lexer.Sensitive(x.Text) {
-		return k
-	}
-	normalized := lexer.AppendNormalized(nil, x.Text, maxText)
-	if k.Operation == "" {
-		k.Operation = operationOf(normalized)
-	}
-	k.Text = sqltext.Shorten(strings.ToValidUTF8(string(normalized), "\uFFFD"), maxText)
-	if x.Truncated && !strings.HasSuffix(k.Text, omitted) {
-		k.Text = sqltext.Shorten(k.Text, maxText-len(" "+omitted))
-		if !strings.HasSuffix(k.Text, omitted) {
-			k.Text += " " + omitted
-		}
-	}
-	return k
-}
-
-// lookUp finds a digest by number, or else by text hash. The result includes the text even if the policy
-// hides it.
+// lookUp finds a digest by number, or else by text hash. The result includes the whole text, even if that
+// must not be published.
 func (t *Table) lookUp(in *instance, number uint32, hash uint64) (Kept, bool) {
 	e := in.byNumber[number]
 	if e == nil {
 		k, _, found := t.findDisplaced(in.serial, hash)
 		if s, ok := t.cachedText(in, hash); ok && !found {
 			if k, found = t.overflowed.find(in.serial, s.key); !found {
-				k, found = Kept{Key: s.key, Text: s.text, Privileges: s.privileges, Holds: s.holds}, true
+				k, found = Kept{Key: s.key, Text: s.text, cover: s.cover, Privileges: s.privileges, Holds: s.holds}, true
 			}
 		}
 		if e = in.byKey[k.Key]; e == nil || !found {
 			return k, found
 		}
 	}
-	k := e.kept()
-	k.Text = cmp.Or(e.text, e.withheld)
-	return k, true
+	return e.kept(), true
 }
 
 // Describe returns the digest of a statement that is still running.
@@ -303,14 +307,19 @@ func (t *Table) Describe(id string, number uint32, hash uint64) Known {
 	return t.Running(id, number, hash, 0)
 }
 
-// Running is like Describe, and also counts the statement's age in the ranking of the next Tick.
+// Running is like Describe, and also counts the statement's age in the ranking of the next Tick. A server rejects a
+// text at once, so a statement with an age is Undisputed.
 func (t *Table) Running(id string, number uint32, hash uint64, age time.Duration) Known {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if in, ok := t.instances[id]; ok && !in.Off && (number == 0 || number == NumberOther || number >= FirstNumber) {
 		if k, ok := t.lookUp(in, number, hash); ok {
+			if age > 0 {
+				k.cover = k.cover.with(Undisputed)
+				in.learnKeys(Undisputed, k.Key)
+			}
 			if e := in.byKey[k.Key]; e != nil && e.repeats() {
-				k.Key, k.Text = e.parts[0].Key, e.parts[0].Text
+				k.Key, k.Text, k.cover = e.parts[0].Key, e.parts[0].Text, e.parts[0].cover
 			}
 			if e := in.byKey[k.Key]; e != nil && age > 0 {
 				e.running, e.active = e.running+age, t.now()
@@ -349,9 +358,46 @@ func (t *Table) Count(s Statement) Known {
 		return Known{Digest: state.DigestUnsampled}
 	}
 	in.changed = true
-	if !s.Uncounted {
-		return t.known(in, s)
+
+	evidence := t.judge(in, &s)
+	var k Kept
+	var id string
+	if s.Uncounted {
+		k, id = t.count(in, s, evidence)
+	} else {
+		k, id = t.counted(in, s)
 	}
+	if id != "" {
+		return Known{Digest: id}
+	}
+
+	if s.Batched { // its record precedes the result
+		evidence = Undisputed
+	}
+	return t.known(in, &s, k, evidence)
+}
+
+// judge returns what a result shows about the statement's text, and adds that to its digest.
+func (t *Table) judge(in *instance, s *Statement) Evidence {
+	k, found := t.lookUp(in, s.Number, s.Hash)
+	evidence := in.evidenceOf(s, s.Several || k.statements > 0 || len(k.members) > 0)
+	if !found {
+		return evidence
+	}
+
+	in.learnKeys(evidence, k.Key)
+	if evidence != Rejected {
+		in.learnKeys(evidence, k.members...) // even if the batch has no digest
+	}
+	if overflowed, ok := t.overflowed.find(in.serial, k.Key); ok && evidence > overflowed.cover.evidence {
+		overflowed.cover = overflowed.cover.with(evidence)
+		t.overflowed.put(in.serial, k.Key, overflowed, len(t.overflowed.young) >= maxOverflowed)
+	}
+	return evidence
+}
+
+// count counts a statement that the kernel did not. It returns its digest, or else the ID of a fixed one.
+func (t *Table) count(in *instance, s Statement, evidence Evidence) (k Kept, fixed string) {
 	now := t.now()
 	one := s.counts()
 	sighted, known := t.cachedText(in, s.Hash)
@@ -360,11 +406,14 @@ func (t *Table) Count(s Statement) Known {
 	given = given && (!known || sighted.key == kept.Key)
 	if given {
 		kept = in.refold(kept)
+		kept.cover = kept.cover.with(evidence)
+		detail := sighted.detail
 		sighted, known = kept.textInfo(), true
+		sighted.detail = detail
 	}
 	if !known || in.Off {
 		in.unsampled.add(&one)
-		return Known{Digest: state.DigestUnsampled}
+		return Kept{}, state.DigestUnsampled
 	}
 	e, ok := in.byKey[sighted.key]
 	if !ok && given {
@@ -378,17 +427,17 @@ func (t *Table) Count(s Statement) Known {
 		if !given || !in.promotion.enter(kept, s.Hash, &one) {
 			in.other.add(&one)
 		}
-		if waits && !hasRuleTable(in.rules, sighted.tables) {
+		if waits && !hasRuleTable(in.rules, sighted.tables) && !in.needsEachText(sighted.detail) {
 			t.countAsOther(in, s.Hash, sighted)
 		}
-		return in.knownFromCache(sighted)
+		return sighted.kept(kept.partitions), ""
 	}
 	e.pending.add(&one)
 	e.active, e.hash = now, s.Hash
 	e.setOperation(s.Operation)
 	// Map the hash now, because a client sends the text of a prepared statement only once.
 	t.mapText(in, s.Hash, e, sighted)
-	return in.known(e)
+	return e.kept(), ""
 }
 
 // findDisplaced finds a text whose digest was evicted or not admitted because the table was full. waits is
@@ -432,31 +481,65 @@ func (e *entry) setOperation(operation string) {
 	}
 }
 
-// known returns the digest of a statement that the kernel has counted.
-func (t *Table) known(in *instance, s Statement) Known {
+// counted is like count for a statement that the kernel has counted.
+func (t *Table) counted(in *instance, s Statement) (k Kept, fixed string) {
 	if e, ok := in.byNumber[s.Number]; ok {
 		e.setOperation(s.Operation)
-		return in.known(e)
+		return e.kept(), ""
 	}
 	if id := fixedName(s.Number); id != state.DigestOther {
-		return Known{Digest: id}
+		return Kept{}, id
 	}
 	if sighted, ok := t.cachedText(in, s.Hash); ok {
-		return in.knownFromCache(sighted)
+		return sighted.kept(nil), ""
 	}
-	return Known{Digest: state.DigestOther}
+	return Kept{}, state.DigestOther
 }
 
-func (in *instance) known(e *entry) Known {
-	k := Known{Digest: digestID(e.key), Text: e.text, Privileges: e.privileges, Holds: e.holds, Statements: e.statements}
-	k.Tables, k.Change = e.tables, in.Changes && e.isChange()
-	if e.repeats() {
-		k.Digest = digestID(e.parts[0].Key)
-		if k.Text != "" {
-			k.Text = e.parts[0].Text
-		}
+// known describes one call of a digest.
+func (t *Table) known(in *instance, s *Statement, k Kept, evidence Evidence) Known {
+	known := Known{Privileges: k.Privileges, Holds: k.Holds, Statements: k.statements, Tables: k.Tables, Partitions: k.partitions}
+	if e := in.byKey[k.Key]; e != nil {
+		k.change = e.isChange()
 	}
-	return k
+	known.Change = in.Changes && k.change
+
+	if k.repeats() {
+		k = k.parts[0].Kept
+	}
+	d := t.detailOf(in, s)
+	if d.hasTables() {
+		known.Tables = d.tables
+	}
+
+	c := k.cover.with(evidence)
+	known.Digest = digestID(k.Key)
+	known.Text = in.publishable(k.Text, c)
+	if known.Text != "" && c.evidence == Undisputed {
+		known.ShownTables = c.shortened().guardedTables
+	}
+	if known.Text == "" || known.Text != k.Text {
+		return known
+	}
+
+	known.ShownTables = known.Tables
+	// The accounts come from this call, so the evidence of earlier ones does not apply.
+	if d.hasAccounts() && (evidence == Accepted || evidence == Undisputed) {
+		known.Text = d.accounts
+	}
+	return known
+}
+
+// knownFromCache describes a text without one of its results.
+func (in *instance) knownFromCache(s textInfo) Known {
+	known := Known{
+		Digest: digestID(s.key), Text: in.publishable(s.text, s.cover), Privileges: s.privileges, Holds: s.holds, Tables: s.tables,
+		Change: in.Changes && s.change,
+	}
+	if known.Text != "" && known.Text == s.text {
+		known.ShownTables = s.tables
+	}
+	return known
 }
 
 // digestID formats a key as a state.Digest.ID.
@@ -464,90 +547,4 @@ func digestID(key uint64) string {
 	var raw [8]byte
 	binary.BigEndian.PutUint64(raw[:], key)
 	return hex.EncodeToString(raw[:])
-}
-
-// Limits per cache generation: maxRecent for Table.recent, maxRecentTexts for its entries that store a
-// text, maxEvicted for the cache of evicted digests, and maxWaiting for Table.waiting.
-const (
-	maxRecent      = 16384
-	maxRecentTexts = 2048
-	maxEvicted     = 2048
-	maxWaiting     = 4096
-)
-
-// recentKey identifies a text of an instance.
-type recentKey struct {
-	serial uint32
-	hash   uint64
-}
-
-// textInfo is the cached information about a text. The text field is normalized. It is set only if an
-// audit needs the text and no digest stores it.
-type textInfo struct {
-	key        uint64
-	privileges bool
-	batch      bool
-	change     bool
-	holds      state.Audit
-	text       string
-	tables     sqltext.TableUses
-}
-
-// knownFromCache describes a text that has no table entry.
-func (in *instance) knownFromCache(s textInfo) Known {
-	k := Known{Digest: digestID(s.key), Text: s.text, Privileges: s.privileges, Holds: s.holds, Tables: s.tables}
-	k.Change = in.Changes && s.change
-	if in.NoText {
-		k.Text = ""
-	}
-	return k
-}
-
-// generations is a cache with two generations. When the young one is full, the old one is discarded.
-type generations[V any] struct{ young, old map[recentKey]V }
-
-// put stores a value. If full is true, it starts a new generation first.
-func (g *generations[V]) put(serial uint32, hash uint64, v V, full bool) {
-	if g.young == nil || full {
-		g.old, g.young = g.young, make(map[recentKey]V)
-	}
-	g.young[recentKey{serial, hash}] = v
-}
-
-func (g *generations[V]) find(serial uint32, hash uint64) (V, bool) {
-	k := recentKey{serial, hash}
-	if v, ok := g.young[k]; ok {
-		return v, true
-	}
-	v, ok := g.old[k]
-	return v, ok
-}
-
-// recent caches recently seen texts for statement records that have not arrived yet. It also tracks the
-// keys that were seen without a table entry.
-type recent struct {
-	generations[textInfo]
-	texts    int // entries of the young generation that store a text
-	seenKeys [4096]recentKey
-}
-
-func (r *recent) remember(serial uint32, hash uint64, s textInfo) {
-	full := len(r.young) >= maxRecent || r.texts >= maxRecentTexts
-	if full {
-		r.texts = 0
-	}
-	if s.text != "" {
-		r.texts++
-	}
-	r.put(serial, hash, s, full)
-}
-
-// markSeen records a key that has no digest, and reports whether the key was seen before. False negatives
-// are possible, but false positives are not.
-func (r *recent) markSeen(serial uint32, key uint64) bool {
-	k := recentKey{serial, key}
-	door := &r.seenKeys[key%uint64(len(r.seenKeys))]
-	was := *door == k
-	*door = k
-	return was
 }

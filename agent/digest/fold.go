@@ -1,12 +1,12 @@
 package digest
 
 import (
-	"cmp"
 	"hash/fnv"
 	"math"
 	"regexp"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/sqltext"
 )
 
@@ -40,6 +40,10 @@ func foldedKey(text string) uint64 {
 func (in *instance) refold(k Kept) Kept {
 	if in.FoldTables && !strings.Contains(k.Text, omitted) {
 		if folded, ok := sqltext.FoldTables([]byte(k.Text)); ok {
+			if parts := k.cover.shortened(); parts.guarded == k.Text {
+				parts.guarded = folded
+				k.cover.parts = &parts
+			}
 			k.Key, k.Text = foldedKey(folded), folded
 		}
 	}
@@ -52,21 +56,25 @@ var foldedName = regexp.MustCompile(`[\pL_]\?`)
 // dropNumbered removes the digests that depend on Server.FoldTables, so that the kernel reports their texts again.
 func (t *Table) dropNumbered(in *instance) {
 	for _, e := range in.byKey {
-		text := e.text + e.withheld
-		if _, numbered := sqltext.FoldTables([]byte(text)); numbered || foldedName.MatchString(text) {
+		if isNumbered(e.whole) {
 			_ = t.drop(in, e) // the failure is counted, and the digest stays valid
 		}
 	}
 }
 
+// isNumbered reports whether a normalized text has numbered tables, folded or not.
+func isNumbered(normalized string) bool {
+	defer panics.Recover(nil)
+	_, numbered := sqltext.FoldTables([]byte(normalized))
+	return numbered || foldedName.MatchString(normalized)
+}
+
 // Folds reports whether a server folds the tables of a statement, so that its digest covers other statements too.
 func (t *Table) Folds(id, statement string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	in := t.instances[id]
-	if in == nil || !in.FoldTables {
+	server, ok := t.settings(id)
+	if !ok || !server.FoldTables {
 		return false
 	}
-	_, numbered := sqltext.FoldTables(cmp.Or(in.WholeLexer, in.Lexer).AppendNormalized(nil, []byte(statement), math.MaxInt))
+	_, numbered := sqltext.FoldTables(server.lexer(false).AppendNormalized(nil, []byte(statement), math.MaxInt))
 	return numbered || foldedName.MatchString(statement)
 }

@@ -41,6 +41,12 @@ func (words) Holds(text []byte) state.Audit {
 	return 0
 }
 
+func (words) Redact(normalized string) (outline, guarded string) { return normalized, normalized }
+
+func (words) Unterminated([]byte) bool { return false }
+
+func (words) Evidence(string) Evidence { return Pending }
+
 func key(shape string) string { return digestID(words{}.Key([]byte(shape))) }
 
 // mapping is where the fake kernel holds a text.

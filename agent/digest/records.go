@@ -1,9 +1,7 @@
 package digest
 
 import (
-	"math"
 	"slices"
-	"strings"
 
 	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -19,25 +17,6 @@ const (
 
 // maxChanges is the size of a generation of instance.changes.
 const maxChanges = 128
-
-// tableFinder is a Lexer that finds the tables in a normalized text.
-type tableFinder interface {
-	Tables(normalized string) sqltext.TableUses
-}
-
-// tablesOf returns the tables of a text. It reads the text again if normalized is not all of it.
-func (in *instance) tablesOf(lexer Lexer, x *Text, normalized string) sqltext.TableUses {
-	finder, ok := in.Lexer.(tableFinder)
-	if !ok {
-		return ""
-	}
-	if lexer != nil && (normalized == "" || strings.Contains(normalized, omitted)) {
-		if normalized = string(lexer.AppendNormalized(nil, x.Text, math.MaxInt)); x.Truncated {
-			normalized += " " + omitted
-		}
-	}
-	return finder.Tables(normalized)
-}
 
 // NamesTable reports whether a rule covers the use of one of the tables.
 func NamesTable(rule *state.AuditRule, tables sqltext.TableUses) bool {
@@ -84,12 +63,29 @@ func (s *Server) staysUnmapped(e *entry) bool {
 func (t *Table) mapText(in *instance, hash uint64, e *entry, s textInfo) {
 	if in.staysUnmapped(e) {
 		in.changes.put(in.serial, hash, s, len(in.changes.young) >= maxChanges)
+		if !in.floods.mutes(hash, e, t.now()) {
+			return
+		}
+	}
+	// An account change that gets here although it stays unmapped is muted.
+	if in.needsEachText(s.detail) && (s.detail.hasTables() || !in.staysUnmapped(e)) {
 		return
 	}
-	if hasRuleTable(in.rules, e.tables) {
+	if hasRuleTable(in.rules, e.tables) && !s.detail.hasTables() {
 		s.holds |= HoldsRuleTable
 	}
 	t.countKernelError(t.kernel.MapText(in.ID, hash, e.number, s.holds))
+}
+
+// SetRules changes the audit rules of one instance until the next Watch.
+func (t *Table) SetRules(id string, rules state.AuditRules) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if in := t.instances[id]; in != nil {
+		next := in.Server
+		next.Rules = rules
+		t.set(next)
+	}
 }
 
 // setRules gives a new number to each digest that the kernel has to treat differently under the next settings. That
@@ -101,18 +97,27 @@ func (t *Table) setRules(in *instance, next *Server) {
 	rules := next.Rules.List()
 	var outdated []*entry
 	for _, e := range in.byKey {
-		if hasRuleTable(rules, e.tables) != hasRuleTable(in.rules, e.tables) || next.staysUnmapped(e) && !in.staysUnmapped(e) {
+		marks := hasRuleTable(rules, e.tables) != hasRuleTable(in.rules, e.tables) || e.varies && in.Rules != next.Rules
+		if marks || next.staysUnmapped(e) && !in.staysUnmapped(e) {
 			outdated = append(outdated, e)
 		}
 	}
 	for _, e := range outdated {
-		k := e.kept()
-		if k.Text += e.withheld; t.drop(in, e) == nil {
-			t.revive(in, k)
-		}
+		t.renumber(in, e)
 	}
 	if _, counted := in.seen[NumberOther]; counted && in.Rules != next.Rules {
 		_ = t.dropStray(in, NumberOther) // the failure is counted
 	}
 	in.rules = rules
+}
+
+// renumber makes the kernel forget the texts of a digest, and reports whether it could.
+func (t *Table) renumber(in *instance, e *entry) bool {
+	k := e.kept()
+	if t.drop(in, e) != nil {
+		return false // the failure is counted
+	}
+
+	t.revive(in, k)
+	return true
 }

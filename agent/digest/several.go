@@ -3,7 +3,6 @@ package digest
 import (
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -30,31 +29,30 @@ type part struct {
 // repeats reports whether all statements have one digest. They then share the time of the text.
 func (s *script) repeats() bool { return len(s.parts) == 1 }
 
-// split finds the statements of a digest in its complete text.
-func (in *instance) split(e *entry, text []byte) {
-	splitter, ok := in.lexer(false).(Splitter)
+// split finds the statements in a complete text.
+func (s *Server) split(text []byte) (found script) {
+	splitter, ok := s.lexer(false).(Splitter)
 	if !ok {
-		return
+		return script{}
 	}
-	e.script = script{}
+
 	for _, statement := range splitter.Split(text) {
-		e.statements++
-		s, describe := in.identify(Text{Text: statement})
-		if i := slices.IndexFunc(e.parts, func(p part) bool { return p.Key == s.key }); i >= 0 {
-			e.parts[i].calls++
-		} else if len(e.parts) < maxNamed {
-			e.parts = append(e.parts, part{describe(), 1})
+		found.statements++
+		info, describe := s.identify(Text{Text: statement})
+		if i := slices.IndexFunc(found.parts, func(p part) bool { return p.Key == info.key }); i >= 0 {
+			found.parts[i].calls++
+		} else if len(found.parts) < maxNamed {
+			found.parts = append(found.parts, part{describe(), 1})
 		}
 	}
-	if len(e.parts) > 1 {
-		e.operation = state.OperationBatch
-	}
+	return found
 }
 
-// resplit finds the statements of a restored digest, if its normalized text is complete.
-func (in *instance) resplit(e *entry, text string) {
-	if !strings.HasPrefix(text, batchPrefix) && !strings.Contains(text, omitted) && !foldedName.MatchString(text) {
-		in.split(e, []byte(text))
+// setScript gives a digest its statements.
+func (e *entry) setScript(s script) {
+	e.script = script{parts: slices.Clone(s.parts), statements: s.statements}
+	if len(e.parts) > 1 {
+		e.operation = state.OperationBatch
 	}
 }
 

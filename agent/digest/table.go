@@ -1,7 +1,6 @@
 package digest
 
 import (
-	"cmp"
 	"fmt"
 	"sync"
 	"time"
@@ -104,6 +103,12 @@ type Lexer interface {
 	// Holds returns the audit classes of all statements in the text, or AuditAll if they cannot be
 	// determined.
 	Holds(text []byte) state.Audit
+	// Redact returns what to publish of a normalized text that is Pending or Rejected, and of one that is Undisputed.
+	Redact(normalized string) (outline, guarded string)
+	// Unterminated reports whether the text ends inside quotes, although it is complete.
+	Unterminated(text []byte) bool
+	// Evidence returns what an error code shows about the text of the statement.
+	Evidence(code string) Evidence
 }
 
 // Server contains the digest settings of one instance.
@@ -150,7 +155,7 @@ type Stats struct {
 }
 
 // Table contains all digests of a node. It is safe for concurrent use: events and ticks come from
-// different goroutines. Its methods block only for short kernel calls.
+// different goroutines. Its methods block only for short kernel calls, and never while they read a client's text.
 type Table struct {
 	kernel Kernel
 	now    func() time.Time
@@ -204,6 +209,9 @@ type instance struct {
 	prepared generations[textInfo]
 	// changes caches the texts that stay unmapped, because DDL can run for hours.
 	changes generations[textInfo]
+	floods  floods
+	// details caches the latest details that come from values, by detailKey.
+	details generations[*detail]
 	rules   []state.AuditRule
 	// other, unsampled, tls, none and batch are the fixed digests. seen stores the last kernel counts of
 	// each number that has no table entry.
@@ -240,11 +248,14 @@ type entry struct {
 	script
 	key       uint64
 	number    uint32
-	text      string
+	text      string // what is published of whole
 	operation string
 	hash      uint64 // hash of the most recent text
-	// withheld stores the text while the policy hides it, because the kernel does not send it again.
-	withheld string
+	// whole is the normalized text. It is stored even while it is hidden, because the kernel does not send it again.
+	whole string
+	cover cover
+	// members are the keys of a batch's statements.
+	members []uint64
 	// described is true once text and operation have been derived from a statement text.
 	described bool
 	// truncated is true if the kernel read only the beginning of one of the digest's statements.
@@ -260,6 +271,11 @@ type entry struct {
 	privileges bool
 	holds      state.Audit
 	tables     sqltext.TableUses
+	partitions []sqltext.Partition
+	// varies is true if one of the digest's texts has had other tables.
+	varies bool
+	// temporary is Kept.temporary.
+	temporary bool
 	// kernel is the last reading of the kernel's counters, pending is the increase since the last tick,
 	// and counted is the published total.
 	kernel, pending, counted counts
@@ -318,7 +334,7 @@ func (t *Table) set(s Server) {
 	if in.NoText != s.NoText || in.Off != s.Off {
 		in.templates.ranked = nil // they have copies of the texts
 		for _, e := range in.byKey {
-			s.setText(e, cmp.Or(e.text, e.withheld))
+			s.setText(e, e.whole)
 		}
 	}
 	if in.FoldTables != s.FoldTables {
@@ -340,22 +356,24 @@ func (t *Table) set(s Server) {
 	in.Server = s
 }
 
-// setText sets a digest's normalized text, and hides it if the settings require that.
-func (s *Server) setText(e *entry, text string) {
-	e.text, e.withheld = text, ""
-	if s.NoText || s.Off {
-		e.text, e.withheld = "", text
+// settings returns a copy of an instance's settings.
+func (t *Table) settings(id string) (Server, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if in := t.instances[id]; in != nil {
+		return in.Server, true
 	}
+	return Server{}, false
 }
 
-// Numbers returns the kernel numbers of a server's digests whose text matches wanted.
+// Numbers returns the kernel numbers of a server's digests whose text matches wanted, which must not publish it.
 func (t *Table) Numbers(id string, wanted func(text string) bool) map[uint32]bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	numbers := map[uint32]bool{}
 	if in := t.instances[id]; in != nil {
 		for n, e := range in.byNumber {
-			if e.text != "" && wanted(e.text) {
+			if e.text != "" && wanted(e.whole) {
 				numbers[n] = true
 			}
 		}

@@ -132,6 +132,9 @@ func (t *Table) merge(in *instance, all []Counts, now time.Time) {
 		if e, ok := in.byNumber[k.Number]; ok {
 			d := c.since(&e.kernel)
 			e.kernel, e.read = *c, t.ticks
+			if succeeded(d, c) {
+				in.learn(e, Accepted)
+			}
 			if !d.isZero() {
 				e.active = now
 				e.pending.add(d)

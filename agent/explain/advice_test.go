@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,7 +14,26 @@ func TestStatementsThatWorkLongerTogetherAreOneFinding(t *testing.T) {
 	all := warnings(calm(6, spending(orders, 0, state.TimeSplit{CPU: step}), spending(commit, 0, state.TimeSplit{CPU: step})))
 	require.Len(t, all, 1)
 	require.Regexp(t, orders+".*"+commit+"|"+commit+".*"+orders, all[0].Evidence)
-	require.Contains(t, all[0].Next, "dropped index")
+	require.Contains(t, all[0].Next, "check its plan")
+}
+
+func TestOnlyADroppedIndexIsAdvisedOn(t *testing.T) {
+	for ddl, want := range map[string]bool{
+		"drop index orders_id":                             true,
+		"alter table orders drop constraint orders_pkey":   true,
+		"alter table invoices drop constraint invoice_key": false,
+		"alter table orders add column region text":        false,
+		"": false,
+	} {
+		h := calm(6, spending(orders, 0, state.TimeSplit{CPU: 2 * step}))
+		onset := &h.Points[len(h.Points)-6]
+		onset.Changes = []state.Change{{Time: onset.Start, Kind: state.ChangeDDL, Digest: "ddl"}}
+		h.Texts = map[string]string{orders: "select * from orders where id = ?", "ddl": ddl}
+
+		all := warnings(h)
+		require.Len(t, all, 1, ddl)
+		require.Equal(t, want, strings.Contains(all[0].Next, "dropped index"), "%s: %s", ddl, all[0].Next)
+	}
 }
 
 // The agent diagnoses each instance once per step.

@@ -46,6 +46,8 @@ type Finding struct {
 	SinceAtLeast bool
 	// Until is when the problem ended, or zero if it is ongoing.
 	Until time.Time
+	// Latest is the end of the last step that shows the problem, if that is known.
+	Latest time.Time `json:"-"`
 	// Evidence lists measurements with their units and periods.
 	Evidence []string
 	// ChainLines is the number of lines at the start of Evidence that describe the chain of a lock wait.
@@ -87,6 +89,8 @@ type Page struct {
 	// To, which limits how early a finding can start.
 	From, To time.Time
 	History  time.Duration
+	// Widened is true if the window includes more than was requested, because only longer steps are left.
+	Widened  bool `json:",omitempty"`
 	Findings []Finding
 	// Changes are those of the window, with the statements that were new or wrote many rows when a problem started.
 	// The Detail of DDL is its text, if that is known.
@@ -98,6 +102,8 @@ type Page struct {
 	// Evidence is the verdict apart from the findings. See Result. Past is as in Options.
 	Evidence state.Verdict `json:",omitzero"`
 	Past     bool          `json:",omitempty"`
+	// Departure is for the continuous diagnosis.
+	Departure Departure `json:"-"`
 
 	reader advice.Reader
 }
@@ -140,7 +146,8 @@ func Explain(h trend.History, o Options) Page {
 		return p
 	}
 	v.Identify = o.Identify
-	p.From, p.Findings = v.From, findingsOf(v, p.reader)
+	p.From = v.From
+	p.Findings, p.Departure = findingsOf(v, p.reader)
 	p.Checked, p.NotMeasured = wording.Checked(v), wording.NotMeasured(v, p.reader)
 	p.Checked = append(p.Checked, wording.LogChecked(v.Window.ErrorLog)...)
 	p.NotMeasured = append(p.NotMeasured, wording.LogGaps(v.Window.ErrorLog)...)

@@ -27,7 +27,7 @@ func severityOf(harm float64) Severity {
 }
 
 // findingsOf returns one finding for each cause, the most important first.
-func findingsOf(v *period.View, reader advice.Reader) (all []Finding) {
+func findingsOf(v *period.View, reader advice.Reader) (all []Finding, departure Departure) {
 	rules := v.History.Rules.List()
 	ruled := func(s *symptom.Symptom) Severity {
 		who := state.Session{User: s.Session.User, Application: s.Session.Application, Digest: s.Digest}
@@ -49,19 +49,21 @@ func findingsOf(v *period.View, reader advice.Reader) (all []Finding) {
 			f.Severity = max(f.Severity, ruled(effect))
 		}
 		f.adjust(rules)
+		departure.add(&e, &f)
 		if !v.Identify {
 			f.User, f.Application, f.Blocking = "", "", nil
 		}
 		all = append(all, f)
 	}
 	sortFindings(all)
-	return all
+	departure.Returned = v.HasReturned()
+	return all, departure
 }
 
 func findingOf(e *ledger.Entry) Finding {
 	f := Finding{
 		Kind: e.Kind, Subject: e.Subject, Digest: e.Digest, Advice: e.Advice,
-		Since: e.Since, SinceAtLeast: e.SinceAtLeast, Until: e.Until,
+		Since: e.Since, SinceAtLeast: e.SinceAtLeast, Until: e.Until, Latest: e.End().End(),
 		User: e.Session.User, Application: e.Session.Application, Blocking: e.Chain,
 		Cause:    Cause{Holder: e.Holder, Resource: string(e.Account)},
 		Severity: severityOf(e.Harm.Share()), Harm: e.Harm.Share(), Charged: e.Charged.Seconds, Unexplained: e.Unexplained,

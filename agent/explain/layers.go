@@ -231,8 +231,29 @@ func (m *linked) gatewayFindings(nodes []*linked) []*agentpb.Finding {
 	if behind == 0 || own.Mean()-behind < threshold.GatewayExcess.Time() || !exceeds(own, explained, m.length()) {
 		return nil
 	}
+	slow.Until = m.recoveredAt()
 	slow.advise(advice.Reader{}, advice.CheckGateway)
 	return []*agentpb.Finding{m.standingFinding(slow)}
+}
+
+// recoveredAt returns since when a member's statements have been much faster than in the whole period, or zero. One
+// stall can dominate the mean long after its end.
+func (m *linked) recoveredAt() time.Time {
+	limit := m.total().Mean().Seconds() / threshold.SlowFactor.Value()
+	var fast []*agentpb.HistoryStep
+	for _, s := range slices.Backward(m.History.GetSteps()) {
+		mean := period.Ratio(TimeSplitOf(s.GetTimeSplit()).Total().Seconds(), s.GetCalls())
+		if mean >= limit || s.GetLoad() != nil { // only a step with long statements has a load
+			break
+		}
+		if mean > 0 {
+			fast = append(fast, s)
+		}
+	}
+	if len(fast) < 2 {
+		return time.Time{}
+	}
+	return fast[len(fast)-1].GetStart().AsTime()
 }
 
 // slowestBackend returns the highest mean among a gateway's backends, or 0 unless all of them are measured.
@@ -256,3 +277,12 @@ func (m *linked) standingFinding(x Finding) *agentpb.Finding {
 	}
 	return f
 }
+
+// gatewaySymptoms has the kinds of findings that a gateway shows when one of its data nodes has a problem.
+var gatewaySymptoms = []string{
+	KindSlowDigest, KindNewDigest, KindPool, KindGateway, KindRunning, KindBacklog, KindAbandoned, KindErrors, KindIdle,
+	KindTransaction, KindRefused, KindConnections,
+}
+
+// IsGatewaySymptom reports whether a kind of finding can be the effect of a problem behind a gateway that has it.
+func IsGatewaySymptom(kind string) bool { return slices.Contains(gatewaySymptoms, kind) }

@@ -24,15 +24,22 @@ func readerOf(h *trend.History, o Options) advice.Reader {
 
 func (f *Finding) advise(r advice.Reader, a advice.Advice) { f.Advice, f.Next = a, r.Next(a) }
 
-// Reword words the advice of a stored finding for its reader. Up to v0.6.0, only the text was stored.
+// Reword words the advice of a stored finding for its reader. One that was stored without advice keeps its text.
 func (f *Finding) Reword(x trend.Identity, kubectl bool) {
 	r := advice.Reader{Engine: state.Engine(x.Engine), ID: x.ID, Owner: x.Owner, Kubectl: kubectl}
+	if !f.Until.IsZero() {
+		f.advise(r, f.Advice.AfterEnd())
+		return
+	}
 	next := r.Next(f.Advice)
 	if next == "" {
 		f.Advice = nil
 	}
 	f.Next = cmp.Or(next, f.Next)
 }
+
+// Retire leaves a finding only the advice that applies after its end.
+func (p *Page) Retire(f *Finding) { f.advise(p.reader, f.Advice.AfterEnd()) }
 
 // Message converts a finding without its Blocking, which only some replies contain.
 func (f *Finding) Message() *agentpb.Finding {

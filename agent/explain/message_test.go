@@ -15,7 +15,7 @@ func TestEveryFieldOfAFindingIsSent(t *testing.T) {
 	f := compat.Filled[Finding]()
 	f.Severity = Warning
 	compat.UsesEveryField(t, f, func(f *Finding) any { return f.Message() },
-		compat.Ignored{"": "Subject User Application Silenced Blocking"})
+		compat.Ignored{"": "Subject User Application Silenced Blocking Latest"})
 }
 
 func TestStoredAdviceIsWordedForItsReader(t *testing.T) {

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/explain/internal/ledger"
@@ -80,9 +79,6 @@ func lastEndFirst(a, b state.NoisyNeighbor) int {
 	return b.Until.Compare(a.Until)
 }
 
-// impliedAccounts is for findings without a Cause, as programs written for v0.6.0 build them.
-var impliedAccounts = map[string]symptom.Account{KindQueue: symptom.CPU, KindIO: symptom.Disk, KindClient: symptom.Replies}
-
 // chargeNeighbors continues the ledger beyond the instance, for the ongoing problems.
 func chargeNeighbors(all []Finding) (causes []Finding) {
 	var booked []*symptom.Symptom
@@ -93,7 +89,7 @@ func chargeNeighbors(all []Finding) (causes []Finding) {
 		case f.Kind == KindNeighbor:
 			s.Holds = symptom.SharedAccounts[state.SharedResource(f.Subject)]
 		default:
-			s.Account = cmp.Or(symptom.Account(f.Cause.Resource), impliedAccounts[f.Kind])
+			s.Account = symptom.Account(f.Cause.Resource)
 		}
 		booked = append(booked, s)
 	}

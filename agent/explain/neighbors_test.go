@@ -63,7 +63,6 @@ func TestANeighborIsChargedOnlyWithTheWaitsForItsResource(t *testing.T) {
 	require.Equal(t, []any{KindNeighbor, Critical, 3.0, 0.9, []string{KindQueue}},
 		[]any{f.Kind, f.Severity, f.Charged, f.Harm, f.Effects})
 	require.Contains(t, f.Next, "CPU limit")
-	require.Len(t, with(func(f *Finding, _ *neighbor) { f.Cause, f.Charged = Cause{}, 0 }), 2, "a finding of v0.6.0")
 
 	for name, edit := range map[string]func(*Finding, *neighbor){
 		"own limit":        func(f *Finding, _ *neighbor) { f.Cause.Holder = "limit" },

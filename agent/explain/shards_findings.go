@@ -23,7 +23,7 @@ func ComparesShards(f *agentpb.Finding) bool {
 	return f.GetKind() == KindShard || f.GetKind() == KindHotShard
 }
 
-// classOf is the wait class in which each kind of finding adds time. Older agents send only the kind.
+// classOf is the wait class in which each kind of finding adds time.
 var classOf = map[string]state.WaitClass{
 	KindThrottled: state.WaitRunQueue, KindQueue: state.WaitRunQueue, KindIO: state.WaitDisk, KindMemory: state.WaitDisk,
 	KindClient: state.WaitClient, KindLock: state.WaitAsleep, KindCommit: state.WaitAsleep,
@@ -59,8 +59,14 @@ func (p Page) WithPeers(h *trend.History, c *agentpb.ShardComparison, noticed ti
 		if f == nil {
 			return
 		}
-		if first, lasts := lastingSince(steps, func(s *trend.Summary) bool { return holds(differenceIn(s)) }); lasts {
+		differs := func(s *trend.Summary) bool { return holds(differenceIn(s)) }
+		if first, lasts := lastingSince(steps, differs); lasts {
 			f.Since, f.SinceAtLeast = steps[first].Start, first == 0
+			last := len(steps) - 1
+			for !differs(&steps[last]) {
+				last--
+			}
+			f.Latest = steps[last].End()
 			p.addShardFinding(Adjust([]Finding{*f}, h.Rules)[0])
 		}
 	}

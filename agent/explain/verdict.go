@@ -14,6 +14,12 @@ import (
 // Evidence follows the steps of an instance, and says what they show about its health apart from findings.
 type Evidence = evidence.Log
 
+// The bases of a healthy verdict with all of the usual clients, and without some that have closed their connections.
+const (
+	BasisServed      = evidence.BasisServed
+	BasisClientsLeft = evidence.BasisClientsLeft
+)
+
 // WithProbe corrects a verdict, which can be a step old, with the latest result of the active probe. in is nil if the
 // server is not running.
 func WithProbe(v state.Verdict, in *state.InstanceStatus) state.Verdict {
@@ -26,6 +32,12 @@ func WithProbe(v state.Verdict, in *state.InstanceStatus) state.Verdict {
 	return v
 }
 
+// SilencedVerdict applies while the policy silences a finding.
+var SilencedVerdict = state.Verdict{
+	Value: state.VerdictUnknown, Basis: state.Silenced, Reason: "the policy silences a finding",
+	Next: "see spec.findings in the DatabasePolicy",
+}
+
 // WithFindings completes a verdict with the title of the leading problem, or "", and with whether the policy silences one.
 func WithFindings(v state.Verdict, problem string, silenced bool) state.Verdict {
 	switch {
@@ -33,10 +45,7 @@ func WithFindings(v state.Verdict, problem string, silenced bool) state.Verdict 
 	case problem != "":
 		return state.Verdict{Value: state.VerdictProblem, Basis: agentpb.BasisFinding, Reason: problem}
 	case silenced:
-		return state.Verdict{
-			Value: state.VerdictUnknown, Basis: state.Silenced, Reason: "the policy silences a finding",
-			Next: "see spec.findings in the DatabasePolicy",
-		}
+		return SilencedVerdict
 	}
 	return v
 }
@@ -79,7 +88,7 @@ func (p *Page) VerdictFor(past, another bool) string {
 	}
 	reason := VerdictMessage(v).Text()
 	switch {
-	case p.Evidence.Value == "": // an older agent has no verdict
+	case p.Evidence.Value == "": // the page has no verdict
 		return found
 	case v.Basis == agentpb.BasisFinding:
 		return v.Value + ": " + found

@@ -177,7 +177,7 @@ func TestProcessorTimeIsUsedWithinTheInstancesOwnLimit(t *testing.T) {
 			r.Groups, err = n.group(t).Processor()
 			require.NoError(t, err)
 			h, fault := begin(t, &r)
-			// "make accuracy" measures the precision, which depends on the machine.
+			// "make bench-accuracy" measures the precision, which depends on the machine.
 			hits, err := h.Hits(fault)
 			require.NoError(t, err)
 			before, begun := n.processorTime(t), time.Now()

@@ -43,6 +43,11 @@ func (f *Files) Read(procRoot string, pid int, name string, maxBytes int) ([]byt
 	return await(f, fmt.Sprint("read ", pid, " ", name), func() ([]byte, error) { return read(procRoot, pid, name, maxBytes) })
 }
 
+// List is like Read for the function List.
+func (f *Files) List(procRoot string, pid int, name string) ([]string, error) {
+	return await(f, fmt.Sprint("list ", pid, " ", name), func() ([]string, error) { return List(procRoot, pid, name) })
+}
+
 // Stat returns the status of a file of any type. name is resolved in the process's root.
 func (f *Files) Stat(procRoot string, pid int, name string) (unix.Stat_t, error) {
 	return await(f, fmt.Sprint("stat ", pid, " ", name), func() (unix.Stat_t, error) {

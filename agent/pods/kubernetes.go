@@ -100,7 +100,9 @@ func trimPod(obj any) (any, error) {
 	out.Status.Phase, out.Status.QOSClass = pod.Status.Phase, pod.Status.QOSClass
 	for _, c := range pod.Spec.Containers {
 		limits := corev1.ResourceRequirements{Limits: c.Resources.Limits}
-		out.Spec.Containers = append(out.Spec.Containers, corev1.Container{Name: c.Name, Resources: limits})
+		out.Spec.Containers = append(out.Spec.Containers, corev1.Container{
+			Name: c.Name, Command: c.Command, Args: c.Args, Resources: limits,
+		})
 	}
 	for _, st := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		out.Status.ContainerStatuses = append(out.Status.ContainerStatuses, corev1.ContainerStatus{

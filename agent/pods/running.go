@@ -23,6 +23,8 @@ type Running struct {
 	Container func(cgroup string, pid int) string
 	// Limits returns the limits in the spec of a container. 0 means unlimited.
 	Limits func(container string) (millicores, bytes int64)
+	// Command returns the command and the arguments in the spec of a container. They can contain passwords.
+	Command func(container string) []string
 }
 
 // Running lists the running pods from the cache.
@@ -40,6 +42,7 @@ func (k *Kubernetes) Running() []Running {
 			HostNetwork: pod.Spec.HostNetwork, Cgroups: func() []string { return k.podCgroups(pod) },
 			Container: func(cgroup string, pid int) string { return k.containerWith(pod, cgroup, pid) },
 			Limits:    func(container string) (int64, int64) { return specLimits(pod, container) },
+			Command:   func(container string) []string { return specCommand(pod, container) },
 		})
 	}
 	return all
@@ -52,6 +55,15 @@ func specLimits(pod *corev1.Pod, container string) (millicores, bytes int64) {
 		}
 	}
 	return 0, 0
+}
+
+func specCommand(pod *corev1.Pod, container string) []string {
+	for _, c := range pod.Spec.Containers {
+		if c.Name == container {
+			return slices.Concat(c.Command, c.Args)
+		}
+	}
+	return nil
 }
 
 func (k *Kubernetes) containerWith(pod *corev1.Pod, cgroup string, pid int) string {

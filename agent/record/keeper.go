@@ -23,10 +23,13 @@ func (r *Recorder) keep(id string, rec *Record) {
 }
 
 // Missed tells only the keeper of a gap, as a record with the number of lost events in Rows.
-func (r *Recorder) Missed(g Gap, events uint64) {
+func (r *Recorder) Missed(g Gap, events uint64) { r.MissedOf("", g, events) }
+
+// MissedOf is Missed for one of the keeper's categories, which the record has in Class.
+func (r *Recorder) MissedOf(category string, g Gap, events uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.keep(g.ID, &Record{Kind: KindGap, Reason: g.Reason, Since: g.Since, Time: g.Until, Rows: events})
+	r.keep(g.ID, &Record{Kind: KindGap, Class: category, Reason: g.Reason, Since: g.Since, Time: g.Until, Rows: events})
 }
 
 // Names has one name per line, so that it can be compared with ==. In JSON, it is an array.

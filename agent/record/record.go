@@ -136,6 +136,8 @@ type Record struct {
 	// Tables and Drops are only for a Keeper. Drops is true for DROP and TRUNCATE.
 	Tables sqltext.TableUses `json:"-"`
 	Drops  bool              `json:"-"`
+	// Temporary is what a change does to temporary tables, also only for a Keeper.
+	Temporary *sqltext.TemporaryDDL `json:"-"`
 }
 
 func (r *Record) setTimeSplit(t state.TimeSplit) {
@@ -169,10 +171,11 @@ type Statement struct {
 	// Settings, if set, replace the current ones, because the request has changed those.
 	Settings *Settings
 	// These are as in Record. A statement with Rules has a record even if it is not Audited.
-	Tags   state.Tags
-	Rules  Names
-	Tables sqltext.TableUses
-	Drops  bool
+	Tags      state.Tags
+	Rules     Names
+	Tables    sqltext.TableUses
+	Drops     bool
+	Temporary *sqltext.TemporaryDDL
 	// Change is true if the statement changes the schema or permissions. The Keeper gets it even if it is not Audited.
 	Change bool
 }

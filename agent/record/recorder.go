@@ -211,7 +211,7 @@ func (r *Recorder) Statement(s *Statement) {
 		Digest: s.Digest, Statement: s.Text, Operation: s.Operation, Code: s.Code, Statements: several,
 		DurationSeconds: s.Duration.Seconds(), FirstByteSeconds: s.FirstByte.Seconds(), BlockedSeconds: s.Blocked.Seconds(),
 		Rows: s.Rows, RequestBytes: s.RequestBytes, ResponseBytes: s.ResponseBytes, Abandoned: s.Abandoned,
-		Tags: s.Tags, Rules: s.Rules, Tables: s.Tables, Drops: s.Drops,
+		Tags: s.Tags, Rules: s.Rules, Tables: s.Tables, Drops: s.Drops, Temporary: s.Temporary,
 	}
 	who.attribute(&rec)
 	if s.Slow || s.Failed {

@@ -80,6 +80,7 @@ type grammar struct {
 	list      string // the rows of a list after the first
 	arrays    string // the rows of an array after the first
 	values    string // the values of a list after the first one with a cast
+	setting   string // literals or names that are the value of a setting
 }
 
 // Patterns for the names that package sqltext replaces with placeholders, without their quotes.
@@ -116,6 +117,8 @@ func newGrammar(lineComment, plain, text string) grammar {
 	more := `(?:(?:` + g.separator + `|` + g.gap + `,` + g.gap + `)[+-]?(?:` + one + `)|:[0-9]+)*`
 	g.unsigned = `(?:` + one + `)` + more
 	g.literal = `[+-]?` + g.unsigned
+	item := `(?:[+-]?(?:` + one + `)|` + anyName + `|"[^"]*"|\x60[^\x60]*\x60)`
+	g.setting = item + `(?:` + g.gap + `,` + g.gap + item + `)*`
 	// Match any content in these rows; only their end matters.
 	g.list = `(?:` + g.gap + `,` + g.gap + `(?:(?i:row)` + g.gap + `)?\((?:` + plain + `|\((?:` + plain + `)*\))*\))*`
 	g.arrays = `(?:` + g.gap + `,` + g.gap + `\[(?:[^\[\]']|'[^']*'|\[(?:[^\[\]']|'[^']*')*\])*\])*`
@@ -130,8 +133,12 @@ func newGrammar(lineComment, plain, text string) grammar {
 // write appends the expression for a statement, with its first token as a capture group.
 func (g grammar) write(b *strings.Builder, tokens []token) {
 	var ends []ending // one for each open bracket
+	start := 0        // of the statement
 	for i, t := range tokens {
-		if bare, quoted := foldedName(tokens, i); bare != "" {
+		if t.text == ";" {
+			start = i + 1
+		}
+		if bare, quoted := foldedName(tokens, start, i); bare != "" {
 			b.WriteString(`(?:` + g.separator + `(?:` + bare + `)|` + g.gap + `(?:\?|"(?:` + quoted + `)"|\x60(?:` + quoted + `)\x60))`)
 			continue
 		}
@@ -149,6 +156,8 @@ func (g grammar) write(b *strings.Builder, tokens []token) {
 			s = `(` + s + `)`
 		case t.kind == literal && tokens[i-1].text == "-":
 			s = g.unsigned
+		case t.kind == literal && isSettingValue(tokens[start].text, tokens[i-1].text):
+			s = g.setting
 		}
 		b.WriteString(s + end.after)
 		if t.text == "(" || t.text == "[" {
@@ -184,14 +193,10 @@ func startsWithCast(list []token) bool {
 }
 
 // foldedName returns patterns for an unquoted and a quoted name if token i is a placeholder for the name
-// of a savepoint, cursor or prepared statement.
-func foldedName(tokens []token, i int) (bare, quoted string) {
+// of a savepoint, cursor or prepared statement. start is the index of the statement's first token.
+func foldedName(tokens []token, start, i int) (bare, quoted string) {
 	if i == 0 || tokens[i].kind != literal {
 		return "", ""
-	}
-	start := i
-	for start > 0 && tokens[start-1].text != ";" {
-		start--
 	}
 	const anyQuoted = `[^"\x60\x00]+`
 	last := i+1 == len(tokens) || tokens[i+1].text == ";" || tokens[i+1].text == "into"
@@ -207,6 +212,11 @@ func foldedName(tokens []token, i int) (bare, quoted string) {
 		return anyName, anyQuoted
 	}
 	return "", ""
+}
+
+// isSettingValue reports whether a placeholder can stand for a name that is the value of a setting.
+func isSettingValue(verb, before string) bool {
+	return (verb == "set" || verb == "alter") && (before == "=" || before == "to")
 }
 
 // opensRow reports whether a parenthesis after these tokens opens a row of VALUES, ROW or IN ((..),

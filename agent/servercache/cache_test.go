@@ -211,12 +211,10 @@ func (s *kv) Ask(args ...string) ([][]string, error) {
 	case "INFO replication":
 		return [][]string{{"role:" + s.role + "\r\n"}}, nil
 	case "CONFIG GET":
-		if args[2] != "maxmemory" {
-			return [][]string{{args[2], "yes"}}, nil
-		}
-		return [][]string{{"maxmemory", fmt.Sprint(s.max)}}, nil
+		return nil, errors.New("NOPERM")
 	case "INFO memory":
-		return [][]string{{fmt.Sprintf("# Memory\r\nused_memory:%d\r\nmaxmemory_policy:%s\r\nmem_not_counted_for_evict:%d\r\n", s.used, s.policy, s.buffered)}}, nil
+		return [][]string{{fmt.Sprintf("# Memory\r\nused_memory:%d\r\nmaxmemory_policy:%s\r\nmem_not_counted_for_evict:%d\r\nmaxmemory:%d\r\n",
+			s.used, s.policy, s.buffered, s.max)}}, nil
 	case "INFO persistence":
 		return [][]string{{fmt.Sprintf("rdb_bgsave_in_progress:%d\r\n", s.saving)}}, nil
 	case "CONFIG SET":

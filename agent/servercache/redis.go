@@ -6,26 +6,25 @@ import (
 	"strings"
 )
 
+// ErrUnlimited means that the cache has no maximum.
+var ErrUnlimited = errors.New("maxmemory is not set, so the server's memory is unlimited: set it first")
+
 // readRedis reads maxmemory, which limits the whole dataset. Above it, the server evicts keys or, with
 // the noeviction policy, rejects writes.
 func readRedis(s Server) (Cache, error) {
-	pair, err := s.Ask("CONFIG", "GET", "maxmemory")
+	memory, err := info(s, "memory")
 	if err != nil {
 		return Cache{}, err
 	}
-	if len(pair) != 1 || len(pair[0]) != 2 {
+	if memory["maxmemory"] == "" {
 		return Cache{}, errors.New("the server does not report maxmemory")
 	}
 	c := Cache{Unit: 1}
-	if c.Bytes, err = strconv.ParseInt(pair[0][1], 10, 64); err != nil || c.Bytes < 0 {
+	if c.Bytes, err = strconv.ParseInt(memory["maxmemory"], 10, 64); err != nil || c.Bytes < 0 {
 		return Cache{}, errors.New("the server's maxmemory is not a number")
 	}
 	if c.Bytes == 0 {
-		return c, errors.New("maxmemory is not set, so the server's memory is unlimited: set it first")
-	}
-	memory, err := info(s, "memory")
-	if err != nil {
-		return c, err
+		return c, ErrUnlimited
 	}
 	saving, err := info(s, "persistence")
 	if err != nil {
@@ -50,12 +49,9 @@ func evictionBlocker(s Server, policy string) (string, error) {
 		return "", err
 	}
 	if replication["role"] == "slave" {
-		// This query also works with Valkey and with Redis before version 5.
+		// The setting is on by default. An account should lack CONFIG GET, which also returns passwords.
 		own, err := s.Ask("CONFIG", "GET", "replica-ignore-maxmemory")
-		if err != nil {
-			return "", err
-		}
-		if len(own) == 1 && len(own[0]) == 2 && own[0][1] == "yes" {
+		if err != nil || len(own) == 1 && len(own[0]) == 2 && own[0][1] == "yes" {
 			return "it is a replica and evicts only what its primary evicts: resize the primary first", nil
 		}
 	}

@@ -83,8 +83,6 @@ func bounded[V any](all map[string]V) map[string]V {
 	return out
 }
 
-const olderAgent = "errors are unknown because the agent does not report which requests it could read; upgrade the agent"
-
 // whyErrorsUnknown explains why a step has no error rate and how to fix that. It returns "" if the rate
 // is known.
 func whyErrorsUnknown(s *agentpb.HistoryStep, engine string) string {
@@ -92,7 +90,7 @@ func whyErrorsUnknown(s *agentpb.HistoryStep, engine string) string {
 		return ""
 	}
 	if s.GetUnread() == nil {
-		return olderAgent
+		return "errors are unknown because the agent did not report which requests it could read"
 	}
 	unread := state.Unread{Encrypted: s.GetUnread().GetEncrypted(), Compressed: s.GetUnread().GetCompressed()}
 	unread.Paused, unread.Missed = s.GetUnread().GetPaused(), s.GetUnread().GetMissed()

@@ -36,13 +36,13 @@ func setNetwork(s *v1alpha1.GuardStatus, g *v1alpha1.GuardLimit, before []Measur
 	}
 	if s.Figure == v1alpha1.GuardResets || s.Figure == v1alpha1.GuardFailedConnects {
 		if _, known := mean(before, networkMetric(s.Figure)); !known {
-			return errors.New("resets and failed connects are not measured: this requires a current agent and a pod without hostNetwork")
+			return errors.New("resets and failed connects are not measured: this requires a pod without hostNetwork")
 		}
 		return nil
 	}
 	switch clients, polled := mean(before, RemoteClients); {
 	case !polled:
-		return errors.New("client connections are not measured yet: retry in 30 seconds, or upgrade the agent")
+		return errors.New("client connections are not measured yet: retry in 30 seconds")
 	case clients == 0 && s.Busy:
 		return errors.New("no lasting client connection from outside the pod was seen, so the network to its clients cannot be measured")
 	}

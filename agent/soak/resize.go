@@ -39,7 +39,7 @@ func NextCPU(has, want int64) int64 {
 	return max(want, next)
 }
 
-// AnyMemoryStep is what an agent reports for a server that could need steps, but does not. Older agents report 0.
+// AnyMemoryStep is what an agent reports for a server that could need steps, but does not.
 const AnyMemoryStep = 100
 
 // MemoryStep returns the step for a server that limits itself to a share of its memory limit. The next limit stays

@@ -26,7 +26,7 @@ func TestErrorGuardThatCannotSeeIsRejected(t *testing.T) {
 	for want, unread := range map[string]*agentpb.Unread{
 		"90% of requests (TLS); set statements.tlsText": {Encrypted: 900},
 		"2% of requests (compressed); disable":          {Compressed: 20},
-		"upgrade the agent":                             nil,
+		"did not report":                                nil,
 	} {
 		_, _, err := NewGuard(limit, thousandCalls(0, unread))
 		require.ErrorContains(t, err, want)

@@ -13,7 +13,8 @@
 // The lexer ignores letter case outside quotes, whitespace, comments and a trailing semicolon. Quoted
 // identifiers keep their case and quotes. Each of these becomes one "?": a number with its sign, a
 // string with its prefix, NULL, TRUE and FALSE (except after IS and NOT), ?, $1, :name and @name. So do
-// savepoint names, cursor names and the names that drivers generate for DEALLOCATE (names.go).
+// savepoint names, cursor names, the names that drivers generate for DEALLOCATE (names.go), and a name
+// that is the value of a setting (settings.go).
 //
 // A sequence of literals and commas becomes one "?", so the length of a list or LIMIT clause does not
 // matter. Only the first row of VALUES and of IN ((..),(..)) is emitted. In an IN list or array with
@@ -22,6 +23,11 @@
 //
 // FoldTables is an optional second pass that removes the numbers from table names. Split finds the
 // statements of a text, and Steps what they do to their session. The results of both contain literals.
+//
+// # Invalid texts
+//
+// A normalized text is free of values only if the statement is valid. Until a server has shown that,
+// publish its Outline or its Guarded form. Accounts describes the statements that can have a password.
 //
 // # Ambiguous texts
 //
@@ -57,15 +63,16 @@
 // two placeholders, or none if they can be passwords. Scripts and functions are identified (redisScript).
 //
 // For MongoDB, the output is the command, the collection and the field names in filters and similar
-// documents. Updates and inserted documents contribute only their operators. In a bulk write, each
+// documents. Updates and inserted documents contribute only their operators. The keys of subdocuments
+// are hashed, but shown only if they consist of common words (mongo_keys.go).
+// In a bulk write, each
 // distinct shape among the first eight statements appears once, whether they are inside the command or
 // in a document sequence after it.
 //
 // # Limitations
 //
 // Different column names produce different digests, even if the names contain data. Words in executable
-// comments are kept. A quoted identifier is kept even if the author meant a string: PostgreSQL rejects
-// WHERE a = "x", but the text is still visible. PostgreSQL-compatible engines in a MySQL mode need
+// comments are kept. PostgreSQL-compatible engines in a MySQL mode need
 // QuotedStrings, and # is lexed as an operator for them. Keys do not match MySQL's DIGEST or
 // PostgreSQL's queryid.
 package sqltext

@@ -35,6 +35,10 @@ type lexer struct {
 	code              bool // inside /*! */ or /*+ */
 	hint              bool // inside /*+ */
 	rowClosed         bool // the last ) ended a row
+	// everyRow makes the lexer emit the later rows of a list too. skippedRows is true if it has omitted one.
+	everyRow, skippedRows bool
+	// nestedKeys is true inside the value of a MongoDB field.
+	nestedKeys bool
 	// blind is set once the text is ambiguous. The lexer then emits only placeholders, commas and
 	// parentheses.
 	blind, stop, gaveUp bool
@@ -315,8 +319,9 @@ func (l *lexer) semicolon(i int) int {
 // of an array are not emitted at all.
 func (l *lexer) open(i int) int {
 	c := l.text[i]
-	if l.pend == afterRow {
+	if l.pend == afterRow && !l.everyRow {
 		l.pend = nothing
+		l.skippedRows = true
 		return l.skipRow(i)
 	}
 	l.enter(i)

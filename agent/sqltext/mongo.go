@@ -34,100 +34,7 @@ var mongoWrites = set("updates deletes")
 // mongoBulk is how many statements of a bulk write affect the digest. The kernel hashes the same number.
 const mongoBulk = 8
 
-// The BSON element types whose contents the lexer reads (bsonspec.org).
-const (
-	bsonString   = 0x02
-	bsonDocument = 0x03
-	bsonArray    = 0x04
-)
-
 const mongoDepth = 6
-
-// element is one field of a BSON document.
-type element struct {
-	kind       byte
-	name, data []byte
-}
-
-// bson iterates over the elements of a document, which may be truncated.
-type bson struct{ b []byte }
-
-// bsonOf returns an iterator for the document at the start of b.
-func bsonOf(b []byte) bson {
-	if len(b) < 5 {
-		return bson{}
-	}
-	if n := int(int32(binary.LittleEndian.Uint32(b))); n >= 5 && n < len(b) {
-		b = b[:n]
-	}
-	return bson{b[4:]}
-}
-
-// next returns the next element, whose data may be truncated. ok is false at the end or for invalid
-// input.
-func (s *bson) next() (e element, ok bool) {
-	if len(s.b) < 2 || s.b[0] == 0 {
-		return e, false
-	}
-	k := bytes.IndexByte(s.b[1:], 0)
-	if k < 0 {
-		return e, false
-	}
-	e = element{s.b[0], s.b[1 : 1+k], s.b[2+k:]}
-	n := bsonSize(e.kind, e.data)
-	if n < 0 || n >= len(e.data) {
-		s.b = nil
-		return e, n >= 0
-	}
-	e.data, s.b = e.data[:n], e.data[n:]
-	return e, true
-}
-
-// bsonSize is the length of a value, or -1 if its type is unknown.
-func bsonSize(kind byte, b []byte) int {
-	long := func(extra int) int {
-		if len(b) < 4 {
-			return len(b) + 1
-		}
-		n := int(int32(binary.LittleEndian.Uint32(b)))
-		if n < 0 {
-			return -1
-		}
-		return n + extra
-	}
-	switch kind {
-	case 0x06, 0x0a, 0xff, 0x7f:
-		return 0
-	case 0x08:
-		return 1
-	case 0x10:
-		return 4
-	case 0x01, 0x09, 0x11, 0x12:
-		return 8
-	case 0x07:
-		return 12
-	case 0x13:
-		return 16
-	case bsonString, 0x0d, 0x0e:
-		return long(4)
-	case 0x05:
-		return long(5)
-	case 0x0c:
-		return long(16)
-	case bsonDocument, bsonArray, 0x0f:
-		return long(0)
-	case 0x0b:
-		k := bytes.IndexByte(b, 0)
-		if k < 0 {
-			return len(b) + 1
-		}
-		if m := bytes.IndexByte(b[k+1:], 0); m >= 0 {
-			return k + 1 + m + 1
-		}
-		return len(b) + 1
-	}
-	return -1
-}
 
 // mongo reads a command: its name, its collection and the shape of its fields.
 func (l *lexer) mongo() {
@@ -191,17 +98,6 @@ func (l *lexer) mongoSequence() {
 	l.mongoStatements(bson{documents}, true)
 }
 
-// nextDocument is like next for a sequence of documents without names.
-func (s *bson) nextDocument() (e element, ok bool) {
-	n := bsonSize(bsonDocument, s.b)
-	if len(s.b) < 5 || n < 5 {
-		return e, false
-	}
-	n = min(n, len(s.b))
-	e, s.b = element{kind: bsonDocument, data: s.b[:n]}, s.b[n:]
-	return e, true
-}
-
 // mongoStatements emits the statements of a write, from an array or a document sequence. Each distinct
 // shape among the first mongoBulk is emitted once, so the statement count does not affect the key. A
 // truncated statement is ignored unless it is the first.
@@ -232,20 +128,23 @@ func (l *lexer) mongoStatements(s bson, sequence bool) {
 
 // mongoCollection emits e as a collection name, or a placeholder if it is not a valid name.
 func (l *lexer) mongoCollection(e element) {
-	if e.kind == bsonString && len(e.data) > 5 && int(binary.LittleEndian.Uint32(e.data))+4 == len(e.data) && len(e.data) <= longestName {
-		l.mongoName(e.data[4 : len(e.data)-1])
+	if collection := e.shortString(); collection != nil {
+		l.mongoName(collection)
 		return
 	}
 	l.prev = none
 	l.literal()
 }
 
-func (l *lexer) mongoName(b []byte) {
+func (l *lexer) mongoName(b []byte) { l.mongoNameAs(b, b) }
+
+// mongoNameAs hashes a name, and writes shown in its place.
+func (l *lexer) mongoNameAs(b, shown []byte) {
 	l.h = mix(l.h, uint64(len(b))<<8|tagQuoted)
 	l.chunks(b)
 	l.prev = name
 	if l.keep {
-		l.writeName(b, false)
+		l.writeName(shown, false)
 	}
 }
 
@@ -287,16 +186,21 @@ func (l *lexer) mongoElement(in byte, f element, update bool, depth int, last ui
 		l.prev = none
 		l.literal()
 	default:
-		if mongoField(f.name) {
-			l.mongoName(f.name)
-		} else {
+		switch {
+		case !mongoField(f.name):
 			l.literal()
+		case l.keep:
+			l.mongoNameAs(f.name, shownKey(f.name, l.nestedKeys))
+		default:
+			l.mongoName(f.name)
 		}
 		l.sign(':', false)
 		if update {
 			l.literal()
 		} else {
+			l.nestedKeys = nestsKeys(f.name, before.nestedKeys, depth)
 			l.mongoValue(f, string(f.name) == "u", depth+1)
+			l.nestedKeys = before.nestedKeys
 		}
 	}
 	shape := l.h

@@ -18,12 +18,20 @@ const (
 	inFetch
 	afterClose
 	afterDeallocate
+	// The following states find the values of settings (settings.go).
+	afterAlter
+	beforeSet
+	inSet
+	atValue
 )
 
 // expected reads the token at i while a name is expected. It returns i if the caller must read the
 // token.
 func (l *lexer) expected(i int) int {
 	before := l.expect
+	if before >= afterAlter {
+		return l.setting(i)
+	}
 	switch c := l.text[i]; {
 	case classes[c] == cWord:
 		e := wordEnd(l.text, i)
@@ -119,6 +127,10 @@ func afterFirstWord(w []byte) expectation {
 		return afterClose
 	case "deallocate":
 		return afterDeallocate
+	case "set":
+		return inSet
+	case "alter":
+		return afterAlter
 	}
 	return noName
 }

@@ -116,8 +116,10 @@ func (l *lexer) redis() {
 var (
 	scriptHash   = regexp.MustCompile(`^[0-9a-fA-F]{40}$`)
 	functionName = regexp.MustCompile(`^\w{1,128}$`)
-	// luaLiteral matches a long string or comment, a line comment, a string or a number.
-	luaLiteral = regexp.MustCompile(`(?s)(--)?\[=*\[.*?\]=*\]|--[^\n]*|'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|\b\d[\w.]*`)
+	// luaLiteral matches a long string or comment, a line comment, a string or a number. One that is not closed ends
+	// with the script, because searching the rest again for each opening would take quadratic time.
+	luaLiteral = regexp.MustCompile(`(?s)(--)?\[=*\[.*?(\]=*\]|$)|--[^\n]*|` +
+		`'(\\.|[^'\\])*('|\\?$)|"(\\.|[^"\\])*("|\\?$)|\b\d[\w.]*`)
 )
 
 // redisScript identifies the script or function in a command's first argument, or returns nil.

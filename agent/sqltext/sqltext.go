@@ -77,7 +77,9 @@ func (l *lexer) print(dst []byte, limit int) {
 		return
 	}
 	if r, _, ok := chooseReading(l.d, l.text); ok {
+		everyRow := l.everyRow
 		l.assume(l.d, r)
+		l.everyRow = everyRow
 		l.print(dst, limit)
 	}
 }

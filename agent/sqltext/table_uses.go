@@ -27,17 +27,25 @@ func (u TableUse) String() string {
 }
 
 // Matches compares the table with a name such as cards or billing.cards, in which * stands for any characters. It
-// ignores case. A table without a schema can be in any, and a folded one can have any number.
+// ignores case. A table without a schema can be in any, and a folded one can have any number. The name * stands for
+// all tables of a schema.
 func (u TableUse) Matches(pattern string) bool {
-	if nameMatches(pattern, u.Name) { // the name of a collection can contain a dot
-		return true
-	}
 	schema, name, qualified := strings.Cut(pattern, ".")
-	return qualified && nameMatches(name, u.Name) && (u.Schema == "" || nameMatches(schema, u.Schema))
+	inSchema := !qualified || u.Schema == "" || nameMatches(schema, u.Schema)
+	if u.Name == everyTable {
+		return inSchema
+	}
+	// The name of a collection can contain a dot.
+	return nameMatches(pattern, u.Name) || qualified && inSchema && nameMatches(name, u.Name)
 }
 
 func nameMatches(pattern, name string) bool {
 	pattern, name = strings.ToLower(pattern), strings.ToLower(name)
+	if parent, ok := strings.CutSuffix(pattern, AnyPartition); ok {
+		stem, _, _ := strings.Cut(parent, "*")
+		return strings.HasPrefix(name, stem) &&
+			slices.ContainsFunc(ParentsByName(name), func(p string) bool { return wildcard.Match(parent, p) })
+	}
 	if wildcard.Match(pattern, name) {
 		return true
 	}
@@ -64,6 +72,14 @@ func (l TableUses) Incomplete() bool {
 	return l == incomplete || strings.HasSuffix(string(l), afterUse+incomplete)
 }
 
+// AsIncomplete returns the list, marked as one that may lack tables.
+func (l TableUses) AsIncomplete() TableUses {
+	if l.Incomplete() {
+		return l
+	}
+	return l + incomplete
+}
+
 // All yields each table once.
 func (l TableUses) All() iter.Seq[TableUse] {
 	return func(yield func(TableUse) bool) {
@@ -85,35 +101,63 @@ func UsesOf(d Dialect, normalized string) TableUses {
 	var uses []TableUse
 	switch d.Engine() {
 	case MySQL, PostgreSQL:
-		for tokens := nameTokens(normalized); len(tokens) > 0; {
-			end := slices.Index(tokens, ";")
-			if end < 0 {
-				end = len(tokens)
+		for tokens := range statementsOf(nameTokens(normalized)) {
+			uses = append(uses, statementUses(d, tokens)...)
+			if hidesTables(d, tokens) {
+				uses = append(uses, unseen)
 			}
-			uses = append(uses, statementUses(d, tokens[:end])...)
-			tokens = tokens[min(end+1, len(tokens)):]
+		}
+		if strings.Contains(normalized, mark) {
+			uses = append(uses, unseen)
 		}
 	case MongoDB:
 		uses = collectionUses(normalized)
 	}
-	named := len(uses)
-	uses = slices.DeleteFunc(uses, func(u TableUse) bool { return u.Name == placeholder })
-	unnamed := len(uses) < named
-	var list strings.Builder
-	for len(uses) > 0 && list.Len() < maxUsesBytes {
-		u := uses[0]
-		uses = slices.DeleteFunc(uses, func(other TableUse) bool {
-			same := other.Schema == u.Schema && other.Name == u.Name
-			if same {
-				u.Does |= other.Does
+	return listOf(uses)
+}
+
+// statementsOf yields the tokens of each statement that has any.
+func statementsOf(tokens []string) iter.Seq[[]string] {
+	return func(yield func([]string) bool) {
+		for len(tokens) > 0 {
+			end := slices.Index(tokens, ";")
+			if end < 0 {
+				end = len(tokens)
 			}
-			return same
-		})
-		list.WriteString(string('0'+rune(u.Does)) + u.Schema + afterSchema + u.Name + afterUse)
+			if end > 0 && !yield(tokens[:end]) {
+				return
+			}
+			tokens = tokens[min(end+1, len(tokens)):]
+		}
 	}
-	// The rows of a bulk insert are the usual reason for a long text, and name no table.
-	isBulk := strings.HasPrefix(normalized, "insert ") && strings.Contains(normalized, " values ") && !strings.Contains(normalized, ";")
-	if unnamed || len(uses) > 0 || d.Engine() != Redis && d.Engine() != MongoDB && strings.Contains(normalized, "…") && !isBulk {
+}
+
+// listOf merges the uses of each table. A table that it cannot list makes the result incomplete.
+func listOf(uses []TableUse) TableUses {
+	var tables []TableUse
+	deeds := map[TableUse]Deeds{}
+	complete := true
+	for _, u := range uses {
+		table := TableUse{Schema: u.Schema, Name: u.Name}
+		if u.Name == placeholder || strings.ContainsAny(u.Schema+u.Name, afterUse+afterSchema) {
+			complete = false
+			continue
+		}
+		if _, listed := deeds[table]; !listed {
+			tables = append(tables, table)
+		}
+		deeds[table] |= u.Does
+	}
+
+	var list strings.Builder
+	for _, table := range tables {
+		if list.Len() >= maxUsesBytes {
+			complete = false
+			break
+		}
+		list.WriteString(string('0'+rune(deeds[table])) + table.Schema + afterSchema + table.Name + afterUse)
+	}
+	if !complete {
 		list.WriteString(incomplete)
 	}
 	return TableUses(list.String())
@@ -163,6 +207,8 @@ func queryStart(tokens []string) int {
 	switch {
 	case foldedVerbs[verb]:
 		return 0
+	case verb == "load" && slices.Contains(tokens, "select"):
+		return slices.Index(tokens, "select")
 	case verb == "grant", verb == "revoke", verb == "load": // these have verbs as options
 		return len(tokens)
 	}
@@ -192,6 +238,7 @@ func statementUses(d Dialect, tokens []string) (uses []TableUse) {
 		return append(uses, subjects(head, Defines|Writes)...)
 	case starts[verb] == Defines:
 		uses = append(uses, subjects(head, Defines)...)
+		uses = append(uses, schemaUses(d, head)...)
 	}
 	for i, token := range tokens {
 		// TABLE is short for SELECT * FROM.
@@ -283,6 +330,8 @@ func subjects(tokens []string, does Deeds) (uses []TableUse) {
 	for i, token := range tokens {
 		switch before := tokenAt(tokens, i-1); {
 		case expected && subjectModifier[token]:
+		case expected && (token == "schema" && before == "on" || token == "all" || token == "in" || token == "to"): // see schemaUses
+			return uses
 		case token == placeholder && (before == "like" || before == "to"): // a pattern or an account
 			expected = false
 		case expected:
@@ -294,7 +343,7 @@ func subjects(tokens []string, does Deeds) (uses []TableUse) {
 		case token == "on" && followsOn:
 			expected, followsOn = true, false
 		case token == "to":
-			expected = verb == "rename" || before == "rename"
+			expected = verb == "rename" || before == "rename" && tokenAt(tokens, 1) != "schema"
 		case beforeRelative[before+" "+token]:
 			expected = true
 		default:
@@ -306,12 +355,6 @@ func subjects(tokens []string, does Deeds) (uses []TableUse) {
 
 // appendUse adds the qualified name that starts at a token, if one does.
 func appendUse(uses []TableUse, tokens []string, i int, does Deeds) []TableUse {
-	unquoted := func(token string) string {
-		if len(token) < 2 || token[0] != '"' && token[0] != '`' {
-			return token
-		}
-		return strings.ReplaceAll(token[1:len(token)-1], token[:1]+token[:1], token[:1])
-	}
 	u := TableUse{Does: does}
 	for ; tokenAt(tokens, i+1) == "."; i += 2 {
 		u.Schema = unquoted(tokens[i])
@@ -319,26 +362,15 @@ func appendUse(uses []TableUse, tokens []string, i int, does Deeds) []TableUse {
 	token := tokenAt(tokens, i)
 	u.Name = unquoted(token)
 	isName := u.Name != "" && token != "table" && token != "…" && (token != u.Name || isWord(token[0]) || token == placeholder)
-	if !isName || strings.ContainsAny(u.Schema+u.Name, afterUse+afterSchema) {
+	if !isName {
 		return uses
 	}
 	return append(uses, u)
 }
 
-// collectionDeeds has the commands whose first value is a collection.
-var collectionDeeds = effectsByKeyword(map[Deeds]string{
-	Reads:          "find aggregate count distinct mapreduce",
-	Writes:         "insert update delete",
-	Reads | Writes: "findandmodify",
-	Defines:        "create drop createindexes dropindexes collmod",
-})
-
-func collectionUses(normalized string) []TableUse {
-	command, rest, _ := strings.Cut(normalized, " ")
-	name, _, _ := strings.Cut(rest, " ")
-	does, ok := collectionDeeds[strings.ToLower(command)]
-	if !ok || name == "" || strings.ContainsAny(name, "?{"+afterUse+afterSchema) {
-		return nil
+func unquoted(token string) string {
+	if len(token) < 2 || token[0] != '"' && token[0] != '`' {
+		return token
 	}
-	return []TableUse{{Name: name, Does: does}}
+	return strings.ReplaceAll(token[1:len(token)-1], token[:1]+token[:1], token[:1])
 }

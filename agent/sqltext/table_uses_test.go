@@ -94,7 +94,7 @@ func TestUsesOf(t *testing.T) {
 }
 
 func TestACutTextCanHaveFurtherTables(t *testing.T) {
-	for text, want := range map[string]bool{"select a, b …": true, "select ? from a …": true, "insert into a values (?) …": false, "table a": false} {
+	for text, want := range map[string]bool{"select a, b …": true, "select ? from a …": true, "insert into a values (?) …": true, "table a": false} {
 		uses := UsesOf(PostgreSQL, text)
 		assert.Equal(t, want, uses.Incomplete(), text)
 		assert.Contains(t, []string{"", "a:r", "a:w"}, describeUses(uses))
@@ -110,7 +110,7 @@ func TestANameThatWasRedactedCanBeAnyTable(t *testing.T) {
 		MySQL: {
 			"SELECT * FROM shop.2fa_codes": true, "INSERT IGNORE INTO 2fa_codes VALUES (1)": true,
 			"SELECT a, b INTO @a, @b FROM a": false, "SELECT a FROM a INTO OUTFILE 'x'": false, "RENAME USER 'a' TO 'b'": false,
-			"SHOW TABLES LIKE 'a'": false, "EXECUTE s USING @a": false, "SELECT 1": false,
+			"SHOW TABLES LIKE 'a'": false, "EXECUTE s USING @a": true, "SELECT 1": false,
 		},
 	} {
 		for text, want := range cases {

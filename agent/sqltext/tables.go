@@ -75,6 +75,7 @@ func tablesIn(tokens []string) map[int]bool {
 		}
 		switch s := &scopes[len(scopes)-1]; {
 		case !folds, token == ".", before == "." && !expected, expected && tableModifiers[token]:
+		case expected && (token == "{" || before == "{"): // ODBC's {oj ...}
 		case token == "(" || token == "[":
 			scopes = append(scopes, tableScope{list: expected})
 		case token == ")" || token == "]":
@@ -87,7 +88,7 @@ func tablesIn(tokens []string) map[int]bool {
 			*s, expected = tableScope{query: true, list: true}, true
 		case token == "into", first:
 			*s, expected = tableScope{query: true}, true
-		case afterTables[token]:
+		case afterTables[token] && !(expected && (token == "value" || token == "duplicate")): // these are not reserved
 			s.list, expected = false, false
 		case token == ",":
 			expected = s.list

@@ -95,6 +95,8 @@ type Active struct {
 	// voters in the server's configuration, or 0.
 	Votes  *bool `json:"votes,omitempty"`
 	Voters int   `json:"voters,omitempty"`
+	// Durability is nil if the engine or the account does not show it. It is read-only.
+	Durability *Durability `json:"-"`
 	// HeartbeatAge is the age of the newest heartbeat row that reached a replica,
 	// by the replica's clock.
 	HeartbeatAge *time.Duration `json:"heartbeatAge,omitempty"`

@@ -42,8 +42,10 @@ type Finding struct {
 	Severity string    `json:"severity"`
 	Title    string    `json:"title"`
 	Since    time.Time `json:"since"`
-	// Until is zero while the finding is active.
+	// Until is zero while the finding's alert is active. That outlasts the problem, so that it cannot flap.
 	Until time.Time `json:"until,omitzero"`
+	// Recovered is when the problem ended, or zero while it is open.
+	Recovered time.Time `json:"recovered,omitzero"`
 	// Digest is the statement that accounts for it, if one does.
 	Digest string `json:"digest,omitempty"`
 }

@@ -37,6 +37,10 @@ type EngineDescription struct {
 	DamagingFaults map[string]string
 	// RecoversFrom lists the harmful faults from which the server is verified to recover by itself.
 	RecoversFrom []string
+	// RecoversOnTemporaryFiles lists the faults for which that is verified only on its temporary files.
+	RecoversOnTemporaryFiles []string
+	// OptionalPersistence is true if the server's settings decide whether it keeps its data in files.
+	OptionalPersistence bool
 
 	// errors are searched in order.
 	errors []errorTable
@@ -44,7 +48,7 @@ type EngineDescription struct {
 
 // descriptions has an entry for each row of engineTable. To correct an engine, give it a description of its own.
 var descriptions = map[Engine]EngineDescription{
-	PostgreSQL: likePostgreSQL.inspected().recoveringFrom(kills, crashSuiteFaults),
+	PostgreSQL: likePostgreSQL.inspected().recoveringFrom(kills, crashSuiteFaults).onTemporaryFiles(fileFaults),
 	OpenGauss:  likePostgreSQL,
 	KingbaseES: likePostgreSQL,
 	TDSQLPG:    likePostgreSQL,
@@ -79,9 +83,9 @@ var descriptions = map[Engine]EngineDescription{
 	},
 	GoldenDB: likeMySQL,
 	TDSQL:    likeMySQL,
-	Redis:    likeRedis.inspected(),
-	Valkey:   likeRedis.inspected(),
-	MongoDB:  likeMongoDB.inspected().recoveringFrom(kills),
+	Redis:    likeRedis.inspected().optionallyPersistent().recoveringFrom(kills),
+	Valkey:   likeRedis.inspected().optionallyPersistent(),
+	MongoDB:  likeMongoDB.inspected().optionallyPersistent().recoveringFrom(kills),
 	FerretDB: likeMongoDB.writtenInGo(),
 	TiKV:     {DamagingFaults: tikvDamagingFaults},
 	PD:       EngineDescription{}.writtenInGo(),
@@ -142,5 +146,6 @@ func (e Engine) Description() EngineDescription {
 	d := descriptions[e]
 	d.SystemSchemas, d.FatalFaults = slices.Clone(d.SystemSchemas), maps.Clone(d.FatalFaults)
 	d.RecoversFrom, d.DamagingFaults = slices.Clone(d.RecoversFrom), maps.Clone(d.DamagingFaults)
+	d.RecoversOnTemporaryFiles = slices.Clone(d.RecoversOnTemporaryFiles)
 	return d
 }

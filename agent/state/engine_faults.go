@@ -5,14 +5,11 @@ import "slices"
 // The lists below name only faults that can do lasting harm: those that fail a server's own system calls, or kill it.
 // A fault is listed for an engine if a test on a real server shows that it recovers by itself and keeps its data.
 var (
-	// kills are tested by TestRecoveryFromKills in cmd/test/scenarios. Redis is not listed: a primary without
-	// persistence restarts empty, and its replicas then discard their data too.
+	// kills are tested by TestRecoveryFromKills in cmd/test/scenarios, on servers with persistence.
 	kills = []string{"process-kill", "container-kill"}
-	// crashSuiteFaults are tested by cmd/test/crash.
-	crashSuiteFaults = []string{
-		"io-error", "disk-full", "disk-fill", "disk-read-only", "file-missing", "file-denied", "file-locked",
-		"descriptor-exhaustion", "thread-limit",
-	}
+	// crashSuiteFaults are tested by cmd/test/crash. It applies fileFaults only to temporary files.
+	crashSuiteFaults = []string{"disk-fill", "disk-read-only", "descriptor-exhaustion", "thread-limit"}
+	fileFaults       = []string{"io-error", "disk-full", "file-missing", "file-denied", "file-locked"}
 )
 
 // See event_listener.rs in TiKV's engine_rocks, and sst_recovery.rs in engine_rocks_helper.
@@ -26,5 +23,15 @@ var tikvDamagingFaults = map[string]string{
 
 func (d EngineDescription) recoveringFrom(faults ...[]string) EngineDescription {
 	d.RecoversFrom = slices.Concat(faults...)
+	return d
+}
+
+func (d EngineDescription) onTemporaryFiles(faults []string) EngineDescription {
+	d.RecoversOnTemporaryFiles = faults
+	return d
+}
+
+func (d EngineDescription) optionallyPersistent() EngineDescription {
+	d.OptionalPersistence = true
 	return d
 }

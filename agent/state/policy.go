@@ -31,6 +31,29 @@ type StatementsPolicy struct {
 	// Tags and AuditRules have no effect if DigestsOff is set.
 	Tags       TagPolicy  `json:"tags,omitzero"`
 	AuditRules AuditRules `json:"auditRules,omitempty"`
+	// Omitted has the fields that a policy leaves to the agent's defaults.
+	Omitted OmittedFields `json:"omitted,omitzero"`
+
+	// Relaxable, in the agent's defaults, lets a policy show more or audit less than they do.
+	Relaxable bool `json:"-"`
+	// TLSTextForbidden, in the agent's defaults, overrides the TLSText of every policy.
+	TLSTextForbidden bool `json:"-"`
+}
+
+// OmittedFields names fields of a StatementsPolicy.
+type OmittedFields struct {
+	Top                bool `json:"top,omitempty"`
+	Slow               bool `json:"slow,omitempty"`
+	Text               bool `json:"text,omitempty"`
+	Audit              bool `json:"audit,omitempty"`
+	FoldNumberedTables bool `json:"foldNumberedTables,omitempty"`
+}
+
+// PodPolicies has the settings of the policies that select a pod but do not declare its instance. The strictest apply.
+type PodPolicies struct {
+	PodUID     string             `json:"podUid"`
+	Statements []StatementsPolicy `json:"statements,omitempty"`
+	Sessions   []SessionsPolicy   `json:"sessions,omitempty"`
 }
 
 // Audit is a set of classes of statements and sessions.

@@ -93,7 +93,7 @@ type AccessEvent struct {
 	Rule string `json:",omitempty"`
 }
 
-// Sessions describes who uses an instance. Only Totals, AccessTotals and Rules may be served without authentication.
+// Sessions describes who uses an instance. Only counts may be served without authentication.
 type Sessions struct {
 	// List has the sessions that are not known to be idle, oldest first. Omitted counts those that did not fit.
 	List    []Session
@@ -116,6 +116,8 @@ type Sessions struct {
 	RecentlyEnded RecentOutcomes
 	// NoText is true if the instance's statement texts are hidden.
 	NoText bool
+	// PolicyUnknown is true if they are hidden only until the pod's policy is known, so that stored ones must stay.
+	PolicyUnknown bool
 	// Access has the events since the previous snapshot. AccessTotals is by kind, and nil unless access is checked.
 	Access       []AccessEvent
 	AccessTotals map[string]uint64
@@ -138,6 +140,9 @@ type SessionsPolicy struct {
 	CheckAccess      bool   `json:"checkAccess,omitempty"`
 	ExpectedUsers    string `json:"expectedUsers,omitempty"`
 	ExpectedNetworks string `json:"expectedNetworks,omitempty"`
+	// These are true if a policy leaves the field to the agent's defaults.
+	LongTransactionOmitted bool `json:"longTransactionOmitted,omitempty"`
+	LoadMetricsOmitted     bool `json:"loadMetricsOmitted,omitempty"`
 }
 
 // EngineCounter names a cumulative counter that a server reports.

@@ -275,6 +275,10 @@ type InstanceStatus struct {
 	Autoscale *Autoscale `json:"autoscale,omitempty"`
 	// CacheProblem says that the server's cache has been reset or exceeds the memory limit, or is "".
 	CacheProblem string `json:"cacheProblem,omitempty"`
+	// BackupRunning is true while the agent detects a backup of a declared instance.
+	BackupRunning bool `json:"-"`
+	// Configured is nil unless the agent can read the files of a declared PostgreSQL server.
+	Configured *Configured `json:"-"`
 	// PlacementErr is the reason why the instance is not placed as its policy specifies, or "".
 	PlacementErr string `json:"placementError,omitempty"`
 	// Cores is the core allocation mode from the policy or a manual pin, as defined in package numa.

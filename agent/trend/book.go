@@ -97,7 +97,7 @@ func (r *ring) push(s Summary) {
 		// Keep extra digests while merging, because one may become heavy in a later step.
 		r.merging = []*packedStep{r.packer.pack(Merge(appendUnpacked(nil, r.merging...), 2*StepDigests))}
 	}
-	r.restored = slices.DeleteFunc(r.restored, func(p *packedStep) bool { return s.Start.Sub(p.end()) > memorySpan })
+	r.restored = slices.DeleteFunc(r.restored, func(p *packedStep) bool { return s.Start.Sub(p.end()) > MemorySpan })
 }
 
 func (r *ring) endCoarse() {
@@ -144,6 +144,8 @@ type History struct {
 	// Points are in chronological order and do not overlap. Older points cover longer intervals. There
 	// are gaps where the instance was absent or not sampled.
 	Points []Summary
+	// Baseline is nil unless the diagnosis keeps one. A Book does not set it.
+	Baseline *Baseline
 	// Days is the daily profile of the last week, oldest first. It is read-only. See Usual, Recurs and Drifts.
 	Days []Day
 	// Current is the step in progress. It contains only statement metrics and sessions.
@@ -247,7 +249,7 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 		r.readable, r.readableAt = in, s.Time
 	}
 	since := s.Time.Sub(r.last.Time)
-	if !clockSet && since >= 0 && (since < minStep || in.Deferred) {
+	if !clockSet && since >= 0 && (since < MinStep || in.Deferred) {
 		return
 	}
 	now := stepSampleOf(s, in)

@@ -183,5 +183,5 @@ func joinChanges(all, next []state.Change) []state.Change {
 	return kept
 }
 
-// hideFaults is set by the linker for the agent of "make measure-verdicts", whose diagnosis must not know its own faults.
+// hideFaults is set by the linker for the agent of "make bench-verdicts", whose diagnosis must not know its own faults.
 var hideFaults string

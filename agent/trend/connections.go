@@ -71,6 +71,17 @@ func (s *Summary) Ended() state.RecentOutcomes {
 	return state.RecentOutcomes{Period: s.Length, Clients: s.Sessions.Ended}
 }
 
+// EndedStreams counts the sessions that the server has closed without a failure. Only one that carries a stream, such
+// as a backup or a subscription, ends that way.
+func (s *Summary) EndedStreams() (n uint64) {
+	for _, o := range s.Sessions.Ended {
+		if o.Result == state.ResultClosed && o.EndedBy == state.EndedByServer {
+			n += o.Count
+		}
+	}
+	return n
+}
+
 // UnseenShare is the share of the sockets' bytes that the probe has missed or could not explain.
 func (s *Summary) UnseenShare() float64 {
 	// On an idle server, the few bytes of a port scan would be all the traffic.

@@ -34,7 +34,7 @@ func (h *History) Drifts(now time.Time) (all []Drift) {
 	for i := range sum.Digests {
 		x := &sum.Digests[i]
 		d := Drift{Digest: x.ID, Now: dayDigestOf(x.ID, now, &x.Counts).cost(sum.Length), Load: sum.Load(x.Busy)}
-		d.Then, d.Since = h.cheapest(x.ID, sum.Start)
+		d.Then, d.Since = h.Cheapest(x.ID, sum.Start)
 		d.Added = d.Load - sum.Rate(x.Timed())*d.Then.Mean.Seconds()
 		if isStatement(x.ID) && d.Then.Mean > 0 && d.Added >= heavySessions && d.lasts(recent) && !h.isDailyPeak(d, now) {
 			all = append(all, d)
@@ -55,8 +55,8 @@ func (h *History) isDailyPeak(d Drift, now time.Time) bool {
 	return h.Recurs(d.Digest, now) && yesterday.Mean < driftFactor*d.Then.Mean
 }
 
-// cheapest returns the lowest cost of a digest on a day before t, or else its mean before the points.
-func (h *History) cheapest(id string, t time.Time) (lowest Cost, until time.Time) {
+// Cheapest returns the lowest cost of a digest on a day before t, or else its mean before the points.
+func (h *History) Cheapest(id string, t time.Time) (lowest Cost, until time.Time) {
 	for _, day := range h.Days {
 		d, _ := day.digest(id)
 		c := d.cost(day.Observed)

@@ -2,13 +2,13 @@ package trend
 
 import "time"
 
-// minStep is the age at which a step ends. The margin keeps jitter from adding a whole tick.
-const minStep = Step - Step/20
+// MinStep is the age at which a step ends. The margin keeps jitter from adding a whole tick.
+const MinStep = Step - Step/20
 
 // StepEnds reports whether a snapshot with the given time would end a step of an instance, or start its first.
 func (b *Book) StepEnds(id string, at time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r := b.rings[id]
-	return r == nil || at.Sub(r.last.Time) >= minStep
+	return r == nil || at.Sub(r.last.Time) >= MinStep
 }

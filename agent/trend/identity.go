@@ -40,7 +40,7 @@ func (x *Identity) update(s *state.Snapshot, in *state.InstanceStatus) {
 		x.Rules = in.Declared.FindingRules
 	}
 	if in.Sessions != nil {
-		x.NoText = in.Sessions.NoText
+		x.NoText = in.Sessions.NoText && (x.NoText || !in.Sessions.PolicyUnknown)
 	} else if in.Declared != nil {
 		x.NoText = x.NoText || in.Declared.Statements.NoText
 	}

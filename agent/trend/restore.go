@@ -2,8 +2,8 @@ package trend
 
 import "slices"
 
-// memorySpan is the time that the steps in memory cover.
-const memorySpan = (finePoints + coarse*perCoarse) * Step
+// MemorySpan is the time that the steps in memory cover.
+const MemorySpan = (finePoints + coarse*perCoarse) * Step
 
 // Restore adds what earlier agents have stored of an instance before Identity.First. Both lists are chronological.
 func (b *Book) Restore(id string, steps []Summary, days []Day) {

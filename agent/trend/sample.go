@@ -102,7 +102,7 @@ func (c Counts) Active() time.Duration { return c.Busy + c.Unfinished }
 // setLoad sets Unfinished from two readings of the load, and returns their difference.
 func (c *Counts) setLoad(old, now state.TimeSplit) state.TimeSplit {
 	if now == (state.TimeSplit{}) {
-		return c.Time // an older agent counts only finished statements
+		return c.Time // without a reading of the load, only finished statements count
 	}
 	load := now.Since(old)
 	c.Unfinished = load.Total() - c.Busy
@@ -322,7 +322,7 @@ func LossesOf(reasons map[string]uint64) Losses {
 		case "connections_full", "operations_full", "pids_full", "unreadable":
 			out.Uncounted += n
 		case "aborted": // the client disconnected; no data is missing
-		case "audit": // affects only the audit log; a loss that also affects metrics has a second counter
+		case "audit", "notable": // these affect only records; a loss that also affects metrics has a second counter
 		default:
 			out.Partial += n
 		}

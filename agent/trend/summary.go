@@ -89,6 +89,8 @@ type Summary struct {
 	Activity    Activity
 	// ErrorLog is set only by a Book.
 	ErrorLog state.ErrorLog `json:",omitzero"`
+	// Judgment is set by the continuous diagnosis, shortly after the step has ended.
+	Judgment Judgment `json:",omitzero"`
 	// Supplies has the last reading of everything that can run out. It is shared.
 	Supplies []state.Supply
 	// Codes lists the most frequent error codes, in descending order.
@@ -382,6 +384,7 @@ func (s *Summary) join(next *Summary, at map[string]int) {
 	s.NamedLoad, s.Changes = addLoad(s.NamedLoad, next.NamedLoad), joinChanges(s.Changes, next.Changes)
 	s.Disturbance |= next.Disturbance
 	s.ErrorLog = s.ErrorLog.Plus(next.ErrorLog)
+	s.Judgment = s.Judgment.Plus(next.Judgment)
 	s.Activity, s.Templates = s.Activity.plus(next.Activity), addTemplates(s.Templates, next.Templates)
 	s.Codes, s.Reported = addCodes(s.Codes, next.Codes), s.Reported.plus(next.Reported)
 	for _, d := range next.Digests {

@@ -21,11 +21,9 @@ struct net_rule {
 	__u32 dns;      /* response code to set in DNS responses, or 0 */
 	__u32 requests; /* only requests with the chosen statement */
 	__u32 spoilt;   /* ratio of matching requests to corrupt, in ppm */
-	__u32 inside;   /* attached inside the instance's namespace */
 	__u32 queue;    /* the index of the fault's ifb device */
-	__u32 padding;
 };
-_Static_assert(sizeof(struct net_rule) == 64, "net_rule crosses to Go");
+_Static_assert(sizeof(struct net_rule) == 56, "net_rule crosses to Go");
 
 #ifdef NET_LEGACY
 struct {

@@ -87,7 +87,7 @@ func newNodeOn(t *testing.T, orders string) *node {
 // start runs an agent and waits until it sees both servers.
 func (n *node) start() {
 	n.t.Helper()
-	require.NoError(n.t, n.agent.Launch("--discover", "1s"))
+	require.NoError(n.t, n.agent.Launch("--discover", "1s", "--require-verified=false"))
 	require.Eventually(n.t, func() bool { return len(n.status().GetInstances()) == 2 }, 10*time.Minute, 100*time.Millisecond, "%s", n.log())
 }
 
@@ -315,7 +315,7 @@ func (n *node) resizes(t *testing.T) {
 		cpu, memory int64
 		max         string
 	}{{1000, 256 << 20, "100000 100000"}, {500, 128 << 20, "50000 100000"}} {
-		r, err := n.apply(&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Size{
+		r, err := n.apply(&agentpb.ApplyRequest{Instance: id(n.orders), AcceptUnknownCache: true, Desired: &agentpb.ApplyRequest_Size{
 			Size: &agentpb.Size{CpuMillicores: &size.cpu, MemoryBytes: &size.memory},
 		}})
 		require.NoError(t, err)

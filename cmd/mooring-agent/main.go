@@ -9,17 +9,14 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/mooring-dev/mooring/agent"
-	"github.com/mooring-dev/mooring/agent/crowd"
 	"github.com/mooring-dev/mooring/agent/keeper"
 	"github.com/mooring-dev/mooring/agent/load"
 	"github.com/mooring-dev/mooring/agent/pool"
@@ -31,9 +28,6 @@ import (
 
 // version is set by the linker.
 var version = "dev"
-
-// maxClients limits the connections to the metrics port.
-const maxClients = 64
 
 func main() {
 	version = buildinfo.Version(version)
@@ -68,9 +62,7 @@ func root(stdout, stderr io.Writer) *cobra.Command {
 		SilenceUsage:  true,
 		Version:       version,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("tls-text") && !cfg.Statements.TLSText {
-				cfg.Statements.TLSTextByDefault = false
-			}
+			readExplicitOffs(cmd.Flags(), &cfg)
 			if err := cfg.Validate(); err != nil {
 				return err
 			}
@@ -97,7 +89,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.Listen, "listen", c.Listen, "TCP address for controller connections over mutual TLS (default: disabled)")
 	f.StringVar(&c.TLSDir, "tls-dir", c.TLSDir, "directory with tls.crt, tls.key and ca.crt for --listen; reloaded when they change")
 	f.StringVar(&c.ControllerName, "controller-name", c.ControllerName, "DNS name that a controller's certificate must include")
-	f.StringVar(&c.MetricsAddress, "metrics", c.MetricsAddress, "TCP address for /metrics, /healthz and /readyz")
+	f.StringVar(&c.MetricsAddress, "metrics", c.MetricsAddress, "TCP address for /metrics, /healthz and /readyz; unless it is on loopback, statement texts require a token")
 	f.BoolVar(&c.CompactMetrics, "compact-metrics", c.CompactMetrics, "serve fewer series at /metrics, for large fleets; the shipped alerts and dashboards still work")
 	f.StringVar(&c.MetricsTLSDir, "metrics-tls-dir", c.MetricsTLSDir, metricsauth.Usage)
 	f.BoolVar(&c.Kubernetes, "kubernetes", c.Kubernetes, "also discover instances in this node's pods")
@@ -109,8 +101,8 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.Commands, "commands", c.Commands, "file that lists the commands allowed for custom-command faults; must be writable only by root (default: no commands)")
 	f.StringVar(&c.Runtime, "runtime", c.Runtime, "how to notify the container runtime of pins and resizes: auto or nri (send updates through CRI, and answer NRI events), cri (no NRI plug-in) or off")
 	f.StringVar(&c.RuntimeSocket, "runtime-socket", c.RuntimeSocket, "host path of the container runtime's CRI socket (default: detect k3s, RKE2, k0s, containerd, CRI-O, iSulad or Docker)")
-	f.BoolVar(&c.RequireVerified, "require-verified", c.RequireVerified,
-		"require accept=damage for a harmful fault from which the engine is not verified to recover; new installations set this")
+	f.BoolVar(&c.RequireVerified, "require-verified", true,
+		"require accept=damage for a harmful fault from which the engine is not verified to recover")
 	f.StringSliceVar(&c.NodeFaults, "node-faults", c.NodeFaults, "whole-node faults that a ChaosExperiment is allowed to run on this node: "+strings.Join(agent.NodeFaults(), ", ")+" (default: none)")
 	f.StringVar(&c.ProcRoot, "proc-root", c.ProcRoot, "mount point of the host's proc file system")
 	f.StringVar(&c.SysRoot, "sys-root", c.SysRoot, "mount point of the host's sysfs")
@@ -120,24 +112,34 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.IntVar(&c.HistoryMinFree, "history-min-free", c.HistoryMinFree, "percentage of free disk space and inodes below which the history stops growing")
 	f.StringVar(&c.Records, "records", c.Records, "destination for slow, failed and audited statements as JSON lines: stdout or an absolute file path (default: only mooringctl records shows them)")
 	f.IntVar(&c.Statements.Top, "digests", c.Statements.Top, "number of statement digests to report per instance, 0 to 500; a policy can override this")
-	f.BoolVar(&c.Statements.NoText, "no-digest-text", c.Statements.NoText, "omit normalized statement text from metrics and records; a policy can override this")
+	f.BoolVar(&c.Statements.NoText, "no-digest-text", c.Statements.NoText, "omit normalized statement text from metrics and records; see --enforce-audit")
 	f.BoolVar(&c.Statements.FoldNumberedTables, "fold-numbered-tables", c.Statements.FoldNumberedTables, "ignore the numbers at the end of table names in digests, as in ledger_0001; a policy can override this")
-	f.BoolVar(&c.Statements.TLSText, "tls-text", c.Statements.TLSText, "read statements inside TLS, unless the instance's policy has spec.statements")
+	f.BoolVar(&c.Statements.TLSText, "tls-text", c.Statements.TLSText, "read statements inside TLS, unless a policy turns that off; with --tls-text=false, no policy can turn it on")
 	f.BoolVar(&c.Statements.TLSTextByDefault, "tls-text-by-default", c.Statements.TLSTextByDefault,
 		"read statements inside TLS, unless a policy or --tls-text=false turns that off; new installations set this")
 	f.DurationVar(&c.Statements.Slow, "slow-threshold", c.Statements.Slow, "latency at which a statement is counted and recorded as slow, or 0 to disable; a policy can override this")
-	f.StringSliceVar(&c.Audit, "audit", c.Audit, "statement classes to record regardless of latency: session, read, write, ddl, all (default: none); a policy can override this")
+	f.StringSliceVar(&c.Audit, "audit", c.Audit, "statement classes to record regardless of latency: session, read, write, ddl, all (default: none); a policy can add to them")
 	f.DurationVar(&c.Sessions.LongTransaction, "long-transaction", c.Sessions.LongTransaction, "age at which an open transaction gets a record, or 0 to disable; a policy can override this")
 	f.StringSliceVar(&c.Sessions.LoadMetrics, "load-metrics", c.Sessions.LoadMetrics, "export load by these names: user, database, application, client (default: none); a policy can override this")
-	f.BoolVar(&c.Sessions.CheckAccess, "check-access", c.Sessions.CheckAccess, "report each DROP, TRUNCATE and privilege change; a policy can override this")
+	f.BoolVar(&c.Sessions.CheckAccess, "check-access", c.Sessions.CheckAccess, "report each DROP, TRUNCATE and privilege change; a policy cannot turn this off")
 	f.StringSliceVar(&c.Sessions.ExpectedUsers, "expected-users", c.Sessions.ExpectedUsers, "report logins by other users; implies --check-access")
 	f.StringSliceVar(&c.Sessions.ExpectedNetworks, "expected-networks", c.Sessions.ExpectedNetworks, "report logins from outside these CIDR networks; implies --check-access")
-	f.BoolVar(&c.Statements.KeepAgentAudit, "enforce-audit", c.Statements.KeepAgentAudit, "let policies add to --audit and --no-digest-text, but not override them")
+	f.BoolVar(&c.Statements.KeepAgentAudit, "enforce-audit", c.Statements.KeepAgentAudit,
+		"also keep policies from hiding texts from --audit; with --enforce-audit=false, a policy can replace --audit, --no-digest-text and the expected logins")
 	f.StringVar(&c.Pool.Class, "pool-class", c.Pool.Class, "density class whose thresholds limit the resources committed to instances: "+poolClasses()+" (default: no thresholds)")
 	f.Float64SliceVar(&c.Pool.CPU, "pool-cpu", c.Pool.CPU, "blue, yellow and red CPU thresholds, as `SHARES` of the capacity that --pool-class allows")
 	f.Float64SliceVar(&c.Pool.Memory, "pool-memory", c.Pool.Memory, "blue, yellow and red memory thresholds, as `SHARES` of the memory capacity")
 	f.DurationVar(&c.Tick, "tick", c.Tick, "interval between counter reads")
 	f.DurationVar(&c.Discover, "discover", c.Discover, "interval between discovery scans")
+}
+
+// readExplicitOffs applies the flags for which false means more than leaving them out.
+func readExplicitOffs(f *pflag.FlagSet, c *agent.Config) {
+	if f.Changed("tls-text") && !c.Statements.TLSText {
+		c.Statements.TLSTextByDefault = false
+		c.Statements.TLSTextForbidden = true
+	}
+	c.Statements.Relaxable = f.Changed("enforce-audit") && !c.Statements.KeepAgentAudit
 }
 
 // poolClasses lists the density classes for --help.
@@ -180,12 +182,9 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 	if err := keeper.Spare(); err != nil {
 		log.Warn("cannot lower the OOM score; the kernel might kill the agent first when the node runs out of memory", "component", "agent", "err", err)
 	}
-	var guard *metricsauth.Guard
-	if cfg.MetricsTLSDir != "" {
-		var err error
-		if guard, err = metricsauth.New(cfg.MetricsTLSDir, cfg.Kubeconfig, log); err != nil {
-			return err
-		}
+	guard, err := metricsGuard(cfg, log)
+	if err != nil {
+		return err
 	}
 	a, err := agent.New(cfg, log)
 	if err != nil {
@@ -198,34 +197,16 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 	}
 	defer l.Close()
 	e := exporter.New(a, a.ClassicBounds(), exporter.WithHealth(a), exporter.WithCompact(cfg.CompactMetrics),
-		exporter.WithProtocol(a.Protocol()), exporter.WithLogger(log))
+		exporter.WithProtocol(a.Protocol()), exporter.WithLogger(log), exporter.WithTexts(mayReadTexts(l.Addr())))
 	log.Info("agent started", "component", "agent", "node", cfg.NodeName, "version", cfg.Version, "socket", cfg.Socket, "metrics", l.Addr().String(), "listen", cfg.Listen)
 	server := agent.NewServer(a, log)
+	server.PublicMetrics = e.PublicText
 	return agent.Group(ctx,
 		agent.Service{Name: "agent", Run: a.Run},
 		agent.Service{Name: "grpc", Run: server.ServeUnix},
 		agent.Service{Name: "grpc-tls", Run: server.ServeTLS},
 		agent.Service{Name: "metrics", Run: func(ctx context.Context) error { return serveHTTP(ctx, l, e, guard) }},
 	)
-}
-
-// serveHTTP serves /metrics, /healthz and /readyz until ctx ends. guard may be nil.
-func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter, guard *metricsauth.Guard) error {
-	// Every pod can reach this port. The limits keep slow or idle clients from exhausting connections
-	// and memory.
-	srv := &http.Server{
-		Handler: e.Handler(), ReadHeaderTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
-	}
-	stop := context.AfterFunc(ctx, func() { srv.Close() })
-	defer stop()
-	l = crowd.New(l, maxClients)
-	if guard != nil {
-		l = guard.Protect(srv, l)
-	}
-	if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
 }
 
 // doctor prints the node's capabilities without starting the agent.

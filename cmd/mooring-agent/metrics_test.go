@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
+	"github.com/mooring-dev/mooring/agent"
 	"github.com/mooring-dev/mooring/exporter"
 )
 
@@ -19,7 +20,7 @@ func TestWithoutACertificateMetricsAreClosedButTheAgentIsHealthy(t *testing.T) {
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	require.NoError(t, os.WriteFile(kubeconfig, []byte("current-context: c\ncontexts: [{name: c, context: {cluster: c}}]\n"+
 		"clusters: [{name: c, cluster: {server: https://unused.invalid}}]"), 0o600))
-	guard, err := metricsauth.New(t.TempDir(), kubeconfig, slog.New(slog.DiscardHandler))
+	guard, err := metricsGuard(agent.Config{MetricsTLSDir: t.TempDir(), Kubeconfig: kubeconfig}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -33,5 +34,13 @@ func TestWithoutACertificateMetricsAreClosedButTheAgentIsHealthy(t *testing.T) {
 		require.NoError(t, err)
 		response.Body.Close()
 		require.Equal(t, want, response.StatusCode, path)
+	}
+}
+
+func TestOnlyALoopbackListenerServesTextsWithoutAToken(t *testing.T) {
+	local := httptest.NewRequest(http.MethodGet, "/metrics", nil)
+	local.RemoteAddr = "127.0.0.1:40000"
+	for listener, want := range map[string]bool{"127.0.0.1": true, "::1": true, "::": false, "0.0.0.0": false, "10.0.0.1": false} {
+		require.Equal(t, want, mayReadTexts(&net.TCPAddr{IP: net.ParseIP(listener)})(local), listener)
 	}
 }

@@ -12,19 +12,19 @@ import (
 
 // uninstallCommand returns the command that removes the agent's changes and files from this node.
 func uninstallCommand(cfg *agent.Config, stderr io.Writer) *cobra.Command {
-	var stay bool
+	var purge, stay bool
 	cmd := &cobra.Command{
 		Use:   "uninstall",
 		Short: "Roll back the agent's changes and remove its files from this node",
 		Long: "uninstall rolls back open operations, restores the CPUs and memory nodes of pinned instances, and removes\n" +
-			"the agent's cgroups, socket and state directory. Stop the agent first. Resized instances keep their limits,\n" +
-			"and statement records (*.jsonl) are kept. It is safe to run uninstall again.",
+			"the agent's cgroups, socket and state files. Stop the agent first. Resized instances keep their limits,\n" +
+			"and the history and the records are kept unless you specify --purge. It is safe to run uninstall again.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cfg.Validate(); err != nil {
 				return err
 			}
-			if err := agent.Uninstall(cmd.Context(), *cfg, daemon.Logger(stderr, false), cmd.OutOrStdout()); err != nil {
+			if err := agent.Uninstall(cmd.Context(), *cfg, purge, daemon.Logger(stderr, false), cmd.OutOrStdout()); err != nil {
 				return daemon.Failure(err)
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), "Mooring cleanup of this node is complete")
@@ -40,6 +40,7 @@ func uninstallCommand(cfg *agent.Config, stderr io.Writer) *cobra.Command {
 	f.StringVar(&cfg.ProcRoot, "proc-root", cfg.ProcRoot, "mount point of the host's proc file system")
 	f.StringVar(&cfg.SysRoot, "sys-root", cfg.SysRoot, "mount point of the host's sysfs")
 	f.StringVar(&cfg.CgroupRoot, "cgroup-root", cfg.CgroupRoot, "mount point of the host's cgroup file system")
+	f.BoolVar(&purge, "purge", false, "also delete the history, records, inspections and usage profiles")
 	f.BoolVar(&stay, "stay", false, "wait for SIGTERM after the cleanup, so that a DaemonSet pod is not restarted")
 	return cmd
 }

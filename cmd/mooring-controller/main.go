@@ -80,8 +80,8 @@ func root(stderr io.Writer) *cobra.Command {
 	f.IntVar(&s.AgentPort, "agent-port", 9751, "TCP port on which the agents listen for the controller")
 	f.StringVar(&s.AgentName, "agent-name", "mooring-agent", "DNS name that an agent's certificate must contain")
 	f.StringVar(&s.TLSDir, "tls-dir", "/etc/mooring/tls", "directory with tls.crt, tls.key and ca.crt; the files are reloaded when they change")
-	f.BoolVar(&s.RequireVerified, "require-verified", false,
-		"require accept: Damage for a harmful experiment unless its engine and operator are verified to recover; new installations set this")
+	f.BoolVar(&s.RequireVerified, "require-verified", true,
+		"require accept: Damage for a harmful experiment unless its engine and operator are verified to recover")
 	f.BoolVar(&s.NodeTopologies, "node-topologies", false, "publish the free resources of NUMA nodes as NodeResourceTopologies for the NodeResourceTopologyMatch scheduler plugin; requires their CRD")
 	f.StringVar(&s.metrics, "metrics", ":9752", "TCP address of /metrics, /healthz and /readyz")
 	f.StringVar(&s.metricsTLS, "metrics-tls-dir", "", metricsauth.Usage)
@@ -91,7 +91,7 @@ func root(stderr io.Writer) *cobra.Command {
 	f.StringVar(&s.admission, "admission", "", "TCP address of the webhook that enforces validation rules and permissions, such as :9756; "+
 		"required before Kubernetes 1.30, with deploy/components/before-1.30/controller")
 	f.StringVar(&s.users, "record-users", "", "TCP address of the webhook that records who changes Mooring resources, such as :9757; "+
-		"requires deploy/components/record-users")
+		"requires the webhook of deploy/base/controller/users.yaml")
 	f.StringVar(&s.extender, "extender", "", "TCP address of the scheduler extender that keeps new databases off nodes above the blue threshold of a NodePool, such as :9755; requires deploy/components/extender; disabled by default")
 	f.StringVar(&s.extenderTLS, "extender-tls-dir", "", "directory with tls.crt and tls.key for the extender, and the ca.crt that signed the scheduler's client certificate")
 	f.StringVar(&s.Prometheus.URL, "prometheus", "", "URL of the Prometheus server for experiments that use spec.metrics; none by default")
@@ -138,7 +138,7 @@ func start(ctx context.Context, s settings, log *slog.Logger) error {
 		defer s.Users.Close()
 	}
 	if s.metricsTLS != "" {
-		if s.MetricsGuard, err = metricsauth.New(s.metricsTLS, s.kubeconfig, log); err != nil {
+		if s.MetricsGuard, err = metricsauth.New(metricsauth.Options{TLSDir: s.metricsTLS, Kubeconfig: s.kubeconfig}, log); err != nil {
 			return daemon.Failure(err)
 		}
 	}

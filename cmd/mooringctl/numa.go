@@ -170,7 +170,7 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 		fmt.Fprintf(c.out, "  CPU     [%s] %s of %s CPUs allocated\n", bar(n.CPUMillicores, n.SetAsideMillicores, 0), cores(n.SetAsideMillicores), cores(n.CPUMillicores))
 		fmt.Fprintf(c.out, "  memory  [%s] %s instances (#), %s other processes and cache (+), %s free of %s\n",
 			bar(n.TotalBytes, n.InstanceBytes, others), size(n.InstanceBytes), size(others), size(n.FreeBytes), size(n.TotalBytes))
-		if n.Cores > 0 { // 0 for a node without CPUs, or from an older agent
+		if n.Cores > 0 { // 0 for a node without CPUs
 			fmt.Fprintf(c.out, "  spare   %s CPUs and %s for new instances, of which %s CPUs and %s are stranded\n",
 				cores(n.RoomMillicores), size(n.RoomBytes), cores(n.StrandedMillicores), size(n.StrandedBytes))
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
@@ -39,8 +38,6 @@ func (c *client) queryPlan(ctx context.Context, conn *grpc.ClientConn, args []st
 	}
 	r, err := agentpb.NewPlansClient(conn).QueryPlan(ctx, &agentpb.QueryPlanRequest{Instance: instance, Digest: args[last], Refresh: true})
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return &agentError{codes.Unimplemented, "the agent is too old for this command: upgrade it"}
 	case err != nil:
 	case c.format == "json":
 		err = c.json(r)

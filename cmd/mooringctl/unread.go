@@ -10,16 +10,12 @@ import (
 
 // unreadOf returns an instance's unread requests, and all of its requests other than logins.
 func unreadOf(in *agentpb.Instance) (unread state.Unread, requests uint64) {
-	var encrypted uint64
 	for _, o := range in.GetOperations() {
-		if o.GetName() == "tls" {
-			encrypted += o.GetCount()
-		}
 		if o.GetName() != "auth" {
 			requests += o.GetCount()
 		}
 	}
-	return screen.Unread(in.GetTraffic().GetUnread(), encrypted).WithTLSText(in.GetTlsText() != nil), requests
+	return screen.Unread(in.GetTraffic().GetUnread()).WithTLSText(in.GetTlsText() != nil), requests
 }
 
 // unknownOutcomes returns how many of an operation's requests had a reply that was not read.
@@ -34,8 +30,6 @@ func unknownOutcomes(in *agentpb.Instance, o *agentpb.Operation) uint64 {
 		return min(o.GetCount(), unread.Compressed)
 	case o.GetName() != "auth":
 		return 0
-	case in.GetTraffic().GetUnread() == nil && unread.Encrypted > 0:
-		return o.GetCount() // an older agent does not say which logins used TLS
 	}
 	return min(o.GetCount(), in.GetTraffic().GetUnknownLogins())
 }

@@ -127,7 +127,7 @@ func TestMongoDBLosesNoMajorityCommitInAnElection(t *testing.T) {
 	}
 	stepUp(0)
 	until(t, func() bool {
-		return admin(0, bson.E{Key: "createUser", Value: "mooring_canary"}, bson.E{Key: "pwd", Value: "choose one"},
+		return admin(0, bson.E{Key: "createUser", Value: "mooring_canary"}, bson.E{Key: "pwd", Value: "own secret"},
 			bson.E{Key: "roles", Value: bson.A{bson.M{"role": "readWrite", "db": table}}}) == nil
 	})
 	headless := func() *drill {

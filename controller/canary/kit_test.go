@@ -57,7 +57,7 @@ func newDrill(t *testing.T, engine v1alpha1.Engine, instances, port, servicePort
 	d.experiment.Status.Conditions = []metav1.Condition{{Type: v1alpha1.CanaryReady, Status: metav1.ConditionFalse}}
 	d.secret = &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "login"},
-		Data:       map[string][]byte{"username": []byte("mooring_canary"), "password": []byte("choose one")},
+		Data:       map[string][]byte{"username": []byte("mooring_canary"), "password": []byte("own secret")},
 	}
 	d.service = &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "rw"}, Spec: corev1.ServiceSpec{
 		ClusterIP: "127.0.0.1", Selector: map[string]string{"app": "pg"},

@@ -19,6 +19,8 @@ type login struct {
 	sentinelPassword string
 	database         string
 	tls              *tls.Config
+	// tlsOptional allows plain text if a server does not offer TLS.
+	tlsOptional bool
 	// experiment is the UID under which the data is stored.
 	experiment string
 	// hashTag puts the keys into a slot of the shard under test in Redis Cluster.
@@ -37,6 +39,9 @@ func newLogin(e *v1alpha1.ChaosExperiment, secret *corev1.Secret) (*login, error
 		database:         cmp.Or(e.Spec.Canary.Database, table), experiment: string(e.UID),
 	}
 	switch e.Spec.Canary.TLS {
+	case "", v1alpha1.ProbeTLSPrefer:
+		l.tlsOptional = true
+		fallthrough
 	case v1alpha1.ProbeTLSRequire:
 		l.tls = &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}
 	case v1alpha1.ProbeTLSVerifyCA:

@@ -43,6 +43,7 @@ func openMySQL(ctx context.Context, l *login, dial dialFunc) (session, error) {
 func connectMySQL(ctx context.Context, l *login, dial dialFunc) (*mySQL, error) {
 	config := mysql.NewConfig()
 	config.User, config.Passwd, config.DBName, config.TLS = l.username, l.password, l.database, l.tls
+	config.AllowFallbackToPlaintext = l.tlsOptional
 	config.InterpolateParams, config.Logger = true, &mysql.NopLogger{}
 	config.Params = map[string]string{"autocommit": "1"}
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }

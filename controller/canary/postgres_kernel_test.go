@@ -216,3 +216,14 @@ func TestPostgresOverTLS(t *testing.T) {
 	require.ErrorIs(t, err, errDenied)
 	require.ErrorContains(t, err, "unknown authority")
 }
+
+func TestPostgresUsesTLSByDefault(t *testing.T) {
+	p := postgresPair(t, 1)
+	writeCertificate(t, p.primary.Dir)
+	psql(t, p.primary, "postgres", "ALTER SYSTEM SET ssl = on; SELECT pg_reload_conf();")
+	until(t, func() bool { return query(t, p.primary, "SHOW ssl") == "on" })
+
+	p.begin()
+	require.Equal(t, "t", query(t, p.primary, "SELECT bool_and(ssl) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) "+
+		"WHERE usename = 'mooring_canary'"))
+}

@@ -32,7 +32,7 @@ func redisPair(t *testing.T) *pair {
 	p := &pair{primary: start(0), replica: start(1)}
 	p.front, p.link = newProxy(t, p.primary), newProxy(t, p.primary)
 	p.drill = newDrill(t, "redis", 2, port, p.front.port)
-	p.secret.Data["password"] = []byte("choose-one")
+	p.secret.Data["password"] = []byte("own-secret")
 	p.rows = func(s *dbserver.Server) []string {
 		const script = "local r = {} for n = 0, redis.call('STRLEN', KEYS[1]) * 8 do " +
 			"if redis.call('GETBIT', KEYS[1], n) == 1 then r[#r + 1] = n end end return r"

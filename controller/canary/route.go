@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -52,6 +53,9 @@ type route struct {
 	findsPrimary bool
 	// replicaLogins counts the logins through the Service that reached a replica.
 	replicaLogins atomic.Int64
+
+	// logins maps an address to the *login that has worked there; see withPreferredTLS.
+	logins sync.Map
 }
 
 // connect opens a session with the primary. It is a connectFunc.
@@ -85,7 +89,7 @@ func (r *route) open(ctx context.Context, notify func(loginEvent)) (session, err
 	if err != nil {
 		return nil, err
 	}
-	s, err := r.engine.open(ctx, r.login, dialer(address, notify))
+	s, err := r.logIn(ctx, address, notify)
 	other, ok := s.(redirector)
 	if !ok || other.redirect() == "" {
 		return s, err
@@ -95,7 +99,7 @@ func (r *route) open(ctx context.Context, notify func(loginEvent)) (session, err
 	if address, err = r.resolve(ctx, other.redirect(), true); err != nil {
 		return nil, err
 	}
-	return r.engine.open(ctx, r.login, dialer(address, notify))
+	return r.logIn(ctx, address, notify)
 }
 
 // resolve resolves HOST:PORT to one IP address and port. If forLogin is true, the IP address must belong
@@ -138,7 +142,11 @@ func (r *route) directAddress(pod *corev1.Pod) string {
 }
 
 func (r *route) connectDirectly(ctx context.Context, address string) (session, error) {
-	return r.engine.open(ctx, r.login, dialer(address, ignoreLoginEvents))
+	return r.logIn(ctx, address, ignoreLoginEvents)
+}
+
+func (r *route) logIn(ctx context.Context, address string, notify func(loginEvent)) (session, error) {
+	return withPreferredTLS(ctx, r, address, dialer(address, notify), r.engine.open)
 }
 
 // use calls f with a new session through the Service.

@@ -21,7 +21,7 @@ func (r *route) openSentinel(ctx context.Context, first func(*redisSession) erro
 			return nil, err
 		}
 	}
-	s, err := dialRedis(ctx, r.login, dialer(address, ignoreLoginEvents))
+	s, err := withPreferredTLS(ctx, r, address, dialer(address, ignoreLoginEvents), dialRedis)
 	if err != nil {
 		return nil, err
 	}

@@ -83,21 +83,23 @@ type dialFunc func(context.Context) (net.Conn, error)
 type engine struct {
 	defaultPort int32
 	open        func(context.Context, *login, dialFunc) (session, error)
+	// offersTLS is nil if open finds that out by itself.
+	offersTLS tlsProbe
 }
 
 func engineOf(name v1alpha1.Engine) (engine, error) {
 	if traits := state.Engine(name).Traits(); traits.Workloads {
 		switch port := int32(traits.Port); traits.Dialect {
 		case state.PostgreSQL:
-			return engine{port, openPostgres}, nil
+			return engine{port, openPostgres, postgresOffersTLS}, nil
 		case state.MySQL:
-			return engine{port, openMySQL}, nil
+			return engine{port, openMySQL, nil}, nil
 		case state.TiDB:
-			return engine{port, openTiDB}, nil
+			return engine{port, openTiDB, nil}, nil
 		case state.Redis:
-			return engine{port, openRedis}, nil
+			return engine{port, openRedis, redisOffersTLS}, nil
 		case state.MongoDB:
-			return engine{port, openMongoDB}, nil
+			return engine{port, openMongoDB, mongoOffersTLS}, nil
 		}
 	}
 	return engine{}, fmt.Errorf("the canary does not support the engine %q: remove spec.canary", name)

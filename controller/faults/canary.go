@@ -37,7 +37,7 @@ func CanaryTime(c *v1alpha1.Canary) time.Duration {
 }
 
 // CanaryResult returns the canary's result in an experiment's verdict, or "" if the experiment has no canary. A
-// verdict that is missing, or that an older controller wrote, is unknown.
+// verdict that is missing, or has no such result, is unknown.
 func CanaryResult(e *v1alpha1.ChaosExperiment) v1alpha1.CanaryResult {
 	switch {
 	case e.Spec.Canary == nil:

@@ -127,7 +127,7 @@ func table(f *api.Fault) []member {
 			}
 		}),
 		bind("clock-skew", &f.ClockSkew, func(x *api.ClockSkew) fields {
-			return fields{"accept": accept(&x.Accept).zeroAs(""), "offset": duration(&x.Offset)}
+			return fields{"accept": accept(&x.Accept), "offset": duration(&x.Offset)}
 		}),
 
 		bind("cpu-burn", &f.CPUBurn, func(x *api.CPUBurn) fields {
@@ -158,7 +158,9 @@ func table(f *api.Fault) []member {
 		bind("node-restart", &f.NodeRestart, func(x *api.NodeFault) fields {
 			return fields{"sync": optionalBool(&x.Sync), "accept": accept(&x.Accept)}
 		}),
-		bind("node-power-off", &f.NodePowerOff, nodeWithoutParams),
+		bind("node-power-off", &f.NodePowerOff, func(x *api.NodeFault) fields {
+			return fields{"sync": optionalBool(&x.Sync).unsupported(), "accept": accept(&x.Accept)}
+		}),
 	}
 }
 

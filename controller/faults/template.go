@@ -23,6 +23,7 @@ func FromTemplate(t *v1alpha1.ChaosTemplate, x *v1alpha1.WorkflowExperiment) (v1
 		return s, fmt.Errorf("template %q: %w", x.Template, err)
 	}
 	s.Target.Cluster, s.Target.Selector, s.Target.Pods = x.Cluster, x.Selector.DeepCopy(), slices.Clone(x.Pods)
+	s.AcceptRisks = AddRisks(s.AcceptRisks, x.AcceptRisks...)
 	if own := x.Canary.DeepCopy(); own != nil {
 		if own.Objectives == nil && s.Canary != nil {
 			own.Objectives = s.Canary.Objectives

@@ -24,6 +24,15 @@ func (f *Fleet) Sessions(ctx context.Context, node string, r *agentpb.SessionsRe
 	return c.Sessions(ctx, r)
 }
 
+// Metrics requests some of an agent's metrics. It returns the same errors as History.
+func (f *Fleet) Metrics(ctx context.Context, node string, r *agentpb.MetricsRequest) (*agentpb.MetricsReply, error) {
+	c, err := f.client(node)
+	if err != nil {
+		return nil, err
+	}
+	return c.Metrics(ctx, r)
+}
+
 func (f *Fleet) client(node string) (*services, error) {
 	p, _, err := f.find(node)
 	if err != nil {

@@ -81,6 +81,9 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Text returns the message of err without gRPC's prefix.
 func Text(err error) string {
+	if status.Code(err) == codes.Unimplemented {
+		return "the agent is too old for this request: upgrade it"
+	}
 	if s, ok := status.FromError(err); ok && s.Code() != codes.OK {
 		return s.Message()
 	}

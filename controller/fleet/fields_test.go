@@ -33,7 +33,9 @@ func TestEveryFieldChangesTheFingerprint(t *testing.T) {
 		"Instances.Isolation.Neighbors": "Resource Pod Evidence Action",
 		"Instances.Resources": "CpuUsage CpuThrottled CpuBurstMillicores MemoryUsageBytes MemoryInUseBytes OomKills Cpus " +
 			"MemoryNodes NodeBytes CacheBytes",
-		"Instances.Active":        "Lag LagBytes HeartbeatAge Replicating MultiPrimary",
-		"Instances.Active.Probes": "Ended Took Failures",
+		"Instances.Active":                     "Lag LagBytes HeartbeatAge Replicating MultiPrimary",
+		"Instances.Active.Durability":          "Offset",
+		"Instances.Active.Durability.Standbys": "Confirmed",
+		"Instances.Active.Probes":              "Ended Took Failures",
 	})
 }

@@ -28,6 +28,9 @@ func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 		h.text(in.GetActive().GetReplication().GetUpstream(), in.GetActive().GetReplication().GetGroup())
 		h.text(in.GetActive().GetCopy())
 		h.number(boolToInt(in.GetActive().GetVotes()), int64(in.GetActive().GetVoters()), boolToInt(in.GetActive().GetReadOnly()))
+		h.durability(in.GetActive().GetDurability())
+		h.text(in.GetConfigured().GetRole())
+		h.number(boolToInt(in.GetBackupRunning()), int64(in.GetConfigured().GetNeeded()))
 		// A rejected login changes neither the role nor whether the server is up.
 		h.text(in.GetActive().Failure())
 		h.number(int64(len(in.GetActive().GetProbes())))
@@ -38,7 +41,7 @@ func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 		h.text(in.GetDiagnosis().GetSilenced()...)
 		for _, f := range in.GetDiagnosis().GetFindings() {
 			h.text(f.GetKind(), f.GetSeverity(), f.GetTitle())
-			h.number(f.GetUntil().GetSeconds())
+			h.number(f.GetUntil().GetSeconds(), f.GetRecovered().GetSeconds())
 		}
 		node := int64(-1)
 		if in.NumaNode != nil {
@@ -64,6 +67,15 @@ func fingerprint(r *agentpb.StatusReply) (node, faults uint64) {
 	}
 	h.text(r.GetUnresolved()...)
 	return h.Sum64(), faultHash.Sum64()
+}
+
+func (s sum) durability(d *agentpb.Durability) {
+	s.text(d.GetRule(), d.GetLog())
+	s.number(boolToInt(d != nil), int64(d.GetNeeded()), boolToInt(d.GetListed()), boolToInt(d.GetAcknowledges()))
+	for _, x := range d.GetStandbys() {
+		s.text(x.GetName(), x.GetHost())
+		s.number(int64(x.GetPort()), boolToInt(x.GetAcknowledges()), boolToInt(x.GetBehind()))
+	}
 }
 
 func (s sum) isolation(is *agentpb.Isolation) {

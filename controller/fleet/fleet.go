@@ -275,7 +275,7 @@ func (f *Fleet) Apply(ctx context.Context, node string, session uint64, r *agent
 }
 
 // History requests an instance's past measurements from a node's agent. An *Error means that nothing was
-// sent. Older agents reply with the code Unimplemented.
+// sent.
 func (f *Fleet) History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 	c, err := f.client(node)
 	if err != nil {

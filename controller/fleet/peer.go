@@ -115,7 +115,7 @@ func (p *peer) session(ctx context.Context, h *handshaker) error {
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReply)),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithNoProxy(),
-		grpc.WithChainUnaryInterceptor(withDefaultTimeout, p.convertTimes),
+		grpc.WithChainUnaryInterceptor(withDefaultTimeout, limitQueries(), p.convertTimes),
 	)
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)

@@ -11,12 +11,13 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // series is one metric of a chart. class selects its color.
 type series struct {
-	figure      report.Figure
+	figure      soak.Figure
 	name, class string
 }
 
@@ -27,9 +28,9 @@ type chart struct {
 	title        string
 	areas, lines []series
 	// unit is the metric that sets the format, and is compared with earlier.
-	unit report.Figure
+	unit soak.Figure
 	// The At of a step counts from the start of the view.
-	steps, earlier []report.Step
+	steps, earlier []soak.Step
 	wide           bool
 	marks          g.Node
 }
@@ -43,7 +44,7 @@ func shape(name, class string, content g.Node, attributes ...string) g.Node {
 	return g.El(name, all)
 }
 
-func peak(steps []report.Step, f report.Figure) (highest float64) {
+func peak(steps []soak.Step, f soak.Figure) (highest float64) {
 	for _, s := range steps {
 		highest = max(highest, s.Figures[f])
 	}
@@ -71,7 +72,7 @@ func (c chart) draw() g.Node {
 	for _, s := range c.lines {
 		top = max(top, peak(c.steps, s.figure))
 	}
-	if c.unit != report.P99 && c.unit != meanLatency && c.unit != report.RoundTrip && c.unit != report.Lag {
+	if c.unit != soak.P99 && c.unit != meanLatency && c.unit != soak.RoundTrip && c.unit != soak.Lag {
 		top = max(top, 0.004) // numbers without a unit have three decimals
 	}
 	plot := report.NewPlot(c.view.length().Seconds(), c.unit, top)
@@ -97,7 +98,7 @@ func (c chart) paths(plot report.Plot) (paths, legend g.Group) {
 			legend = append(legend, h.Span(h.I(h.Class(s.class)), g.Text(s.name)))
 		}
 	}
-	var stacked []report.Figure
+	var stacked []soak.Figure
 	for _, s := range c.areas {
 		stacked = append(stacked, s.figure)
 	}

@@ -29,6 +29,9 @@ func (s Source) databasePage(ctx context.Context, v view) (Main, error) {
 	if err != nil {
 		return Main{}, err
 	}
+	if d.Widened {
+		v = v.widenedTo(d.From, d.To)
+	}
 	p := databasePage{v, d}
 	if v.digest != "" {
 		return v.main(v.database, p.statementPage()), nil
@@ -99,7 +102,7 @@ func (p databasePage) verdict() g.Node {
 		lines = append(lines, h.P(h.B(g.Text(label)), text(f.Title())))
 	}
 	return h.Section(h.Class("card answer "+printable(level)),
-		h.Div(badge(level), h.H2(text(capitalized(title))), h.Small(g.Text(when))), lines, p.missingData())
+		h.Div(badge(level), h.H2(text(capitalized(title))), h.Small(g.Text(when))), lines, p.missingData(), p.wideningNote())
 }
 
 func (p databasePage) missingData() g.Node {

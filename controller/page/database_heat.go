@@ -9,8 +9,8 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/query"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 const (
@@ -100,10 +100,10 @@ func heatChart(axis view, rows []heatRow) chart {
 	c := chart{view: axis}
 	length := axis.length().Seconds() / float64(len(rows[0].values))
 	for i := range rows[0].values {
-		c.steps = append(c.steps, report.Step{At: float64(i) * length, Seconds: length, Figures: report.Figures{}})
+		c.steps = append(c.steps, soak.Step{At: float64(i) * length, Seconds: length, Figures: soak.Figures{}})
 	}
 	for _, row := range rows {
-		figure := report.Figure("shard " + row.label)
+		figure := soak.Figure("shard " + row.label)
 		c.lines = append(c.lines, series{figure: figure, name: row.label})
 		for i, v := range row.values {
 			if v >= 0 {

@@ -6,20 +6,20 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/query"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // atGateways is the figure for the same metric, measured at the gateways.
-func atGateways(f report.Figure) report.Figure { return f + " at the gateways" }
+func atGateways(f soak.Figure) soak.Figure { return f + " at the gateways" }
 
 // seriesSteps converts the series of the shards and of the gateways.
-func (p databasePage) seriesSteps() (steps []report.Step) {
-	add := func(f report.Figure, values []float32) {
+func (p databasePage) seriesSteps() (steps []soak.Step) {
+	add := func(f soak.Figure, values []float32) {
 		length := p.To.Sub(p.From).Seconds() / float64(len(values))
 		for i, v := range values {
 			if i == len(steps) {
-				steps = append(steps, report.Step{At: float64(i) * length, Seconds: length, Figures: report.Figures{}})
+				steps = append(steps, soak.Step{At: float64(i) * length, Seconds: length, Figures: soak.Figures{}})
 			}
 			if v >= 0 {
 				steps[i].Figures[f] = float64(v)
@@ -30,7 +30,7 @@ func (p databasePage) seriesSteps() (steps []report.Step) {
 		if s == nil {
 			continue
 		}
-		for f, values := range map[report.Figure][]float32{report.Rate: s.Calls, meanLatency: s.Latency, report.Errors: s.Errors} {
+		for f, values := range map[soak.Figure][]float32{soak.Rate: s.Calls, meanLatency: s.Latency, soak.Errors: s.Errors} {
 			if s == p.GatewaySeries && p.ShardSeries != nil {
 				f = atGateways(f)
 			}
@@ -50,14 +50,14 @@ func (p databasePage) traffic() g.Node {
 		return h.Section(h.Class("card"), p.toolbar(), empty("No statements were measured in this period."))
 	}
 	axis, steps := p.between(p.From, p.To), p.seriesSteps()
-	chartOf := func(title string, f report.Figure) chart {
+	chartOf := func(title string, f soak.Figure) chart {
 		lines := []series{{f, where, "a"}}
 		if p.ShardSeries != nil && p.GatewaySeries != nil {
 			lines = append(lines, series{atGateways(f), "gateways", "b"})
 		}
 		return chart{view: axis, title: title, unit: f, lines: lines, steps: steps, marks: p.changeMarks(axis, false)}
 	}
-	calls := chartOf("Calls per second", report.Rate)
+	calls := chartOf("Calls per second", soak.Rate)
 	calls.wide, calls.marks = true, g.Group{p.incidentMarks(axis), p.changeMarks(axis, true)}
 	small := func(c chart) g.Node {
 		if drawn := c.draw(); drawn != nil {
@@ -71,7 +71,7 @@ func (p databasePage) traffic() g.Node {
 	}
 	return h.Section(h.Class("card traffic"), p.toolbar(), activitySummary(main.Total, where), small(calls),
 		h.Div(h.Class("small-charts"),
-			small(chartOf("Mean latency", meanLatency)), small(chartOf("Errors per second", report.Errors))),
+			small(chartOf("Mean latency", meanLatency)), small(chartOf("Errors per second", soak.Errors))),
 		note("The sums have the members that were measured. Bars mark incidents, and vertical lines failovers and changes."))
 }
 

@@ -114,3 +114,18 @@ func TestADatabaseThatIsDownDiffersFromOneThatHasFailedOver(t *testing.T) {
 	require.Regexp(t, `brokenDown2 instancesIt has no primary[^D]*healed[^D]*Every shard has a primary[^D]*It has failed over`,
 		textAt(t, source, "/"))
 }
+
+func TestADatabaseWithoutItsGatewayIsDown(t *testing.T) {
+	source := page.Source{Fleet: func(_ context.Context, f *page.Fleet) error {
+		lost := page.ShardState{Is: v1alpha1.KindUnreachable, Severity: "critical", Title: "no gateway is running"}
+		f.Instances = []page.Instance{
+			{Namespace: "shop", Pod: "a", Database: "orders", Health: "ok", ShardState: lost},
+			{Namespace: "shop", Pod: "pooler", Database: "orders", Health: "critical", Gateway: true},
+		}
+		return nil
+	}}
+
+	text := textAt(t, source, "/")
+	require.Contains(t, text, "ordersDown2 instancesNo gateway is running")
+	require.NotContains(t, text, "Every shard has a primary")
+}

@@ -7,9 +7,9 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	agentstate "github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/query"
-	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -79,7 +79,7 @@ func lagText(m query.Member) string {
 	case m.LagSeconds != nil:
 		return "lag " + seconds(*m.LagSeconds)
 	case m.LagBytes != nil:
-		return "lag " + valueText(report.MemoryInUse, float64(*m.LagBytes))
+		return "lag " + valueText(soak.MemoryInUse, float64(*m.LagBytes))
 	case m.Role == agentstate.RoleReplica:
 		return "lag unknown"
 	}

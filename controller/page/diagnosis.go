@@ -39,7 +39,7 @@ func (p *instancePage) findings(all []*agentpb.Finding, waiting *agentpb.Blockin
 	for i, f := range all {
 		chain, evidence, parts := f.GetBlocking(), f.GetEvidence(), partsOf(f)
 		if f.GetUntil() == nil && (chain != nil || len(parts.unchained) < len(evidence)) {
-			if chain == nil { // an older agent
+			if chain == nil {
 				chain = waiting
 			}
 			waiting = nil

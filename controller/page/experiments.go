@@ -12,7 +12,7 @@ import (
 )
 
 func (e *Experiment) path() string {
-	return "/experiments/" + url.PathEscape(e.Namespace) + "/" + url.PathEscape(e.Name)
+	return "experiments/" + url.PathEscape(e.Namespace) + "/" + url.PathEscape(e.Name)
 }
 
 func (e *Experiment) phase() g.Node {

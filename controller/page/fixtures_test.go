@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/page"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -24,12 +25,12 @@ func bank() page.Fleet {
 		f.Instances = append(f.Instances, page.Instance{
 			Namespace: namespace, Cluster: cluster, Pod: fmt.Sprintf("%s-postgresql-%d", cluster, i), Role: role, Engine: "postgresql", Node: fmt.Sprintf("db-host-%d", i+1),
 			CPULimit: 4, MemoryLimit: 16 << 30,
-			Figures: report.Figures{report.Rate: 1200 + 100*float64(i), report.P99: 0.0042 * float64(i+1), report.Errors: 0, report.CPU: 1.3, report.MemoryInUse: 11 << 30, report.Lag: 0.2 * float64(i)},
+			Figures: soak.Figures{soak.Rate: 1200 + 100*float64(i), soak.P99: 0.0042 * float64(i+1), soak.Errors: 0, soak.CPU: 1.3, soak.MemoryInUse: 11 << 30, soak.Lag: 0.2 * float64(i)},
 		})
 		return &f.Instances[len(f.Instances)-1]
 	}
 	lost := add("core-banking", "orders", 0, "replica")
-	lost.Trouble, lost.Figures = `the agent on node "db-host-1" knows no instance in pod "orders-postgresql-0" yet`, report.Figures{}
+	lost.Trouble, lost.Figures = `the agent on node "db-host-1" knows no instance in pod "orders-postgresql-0" yet`, soak.Figures{}
 	add("core-banking", "ledger", 1, "replica").Faults = []string{"net-delay"}
 	add("core-banking", "ledger", 0, "primary")
 	add("core-banking", "ledger", 2, "replica")
@@ -63,7 +64,7 @@ func drill() *page.Course {
 		Experiment: page.Experiment{Namespace: "core-banking", Name: "ledger-replica-slow-42", Fault: "net-delay delay=300ms", Policy: "ledger", Phase: "Running", Created: began.Add(-time.Second)},
 		Began:      began, Deadline: began.Add(2 * time.Minute), Hits: 4711,
 		Targets: []page.Target{
-			{Pod: "ledger-postgresql-1", Node: "db-host-2", Role: "replica", State: "Active", Hits: 4711, Began: began, Figures: report.Figures{report.Rate: 310, report.P99: 0.31, report.Errors: 0}},
+			{Pod: "ledger-postgresql-1", Node: "db-host-2", Role: "replica", State: "Active", Hits: 4711, Began: began, Figures: soak.Figures{soak.Rate: 310, soak.P99: 0.31, soak.Errors: 0}},
 			{Pod: "ledger-postgresql-2", Node: "db-host-3", Role: "replica", State: "Ended", Message: "a guard was broken", Began: began.Add(time.Second), Ended: began.Add(20 * time.Second), Recovered: true},
 		},
 		Events: []page.Event{{Time: began, Text: "Active: the fault is in force on 2 of 2 targets"}, {Time: began.Add(20 * time.Second), Text: "SteadyState: p99 of ledger-postgresql-2 was 410ms, above its limit of 300ms", Bad: true}},
@@ -91,13 +92,13 @@ func drills() []page.Drill {
 
 func run(lasted, p99 float64) *report.Report {
 	r := &report.Report{Began: noon, From: -120, To: lasted + 60, Lasted: lasted, Hits: 4711, Plan: report.Plan{Fault: "net-delay delay=300ms"}, Verdict: report.Verdict{Outcome: "recovered"}}
-	t := report.Target{Pod: "ledger-postgresql-1", Before: report.Figures{report.Rate: 1200, report.P99: 0.004}, During: report.Figures{report.Rate: 300, report.P99: p99}}
+	t := report.Target{Pod: "ledger-postgresql-1", Before: soak.Figures{soak.Rate: 1200, soak.P99: 0.004}, During: soak.Figures{soak.Rate: 300, soak.P99: p99}}
 	for at := r.From; at < r.To; at += 10 {
-		f := report.Figures{report.Rate: 1200, report.P99: 0.004, report.CPU: 1.2, report.MemoryInUse: 11 << 30}
+		f := soak.Figures{soak.Rate: 1200, soak.P99: 0.004, soak.CPU: 1.2, soak.MemoryInUse: 11 << 30}
 		if at >= 0 && at < lasted {
-			f[report.Rate], f[report.P99] = 300, p99
+			f[soak.Rate], f[soak.P99] = 300, p99
 		}
-		t.Steps = append(t.Steps, report.Step{At: at, Seconds: 10, Figures: f})
+		t.Steps = append(t.Steps, soak.Step{At: at, Seconds: 10, Figures: f})
 	}
 	r.Targets = []report.Target{t}
 	return r

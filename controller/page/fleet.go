@@ -9,6 +9,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
@@ -59,6 +60,9 @@ func (f Fleet) table() g.Node {
 	case len(f.Instances)+len(f.Machines) > 0:
 	case len(f.unfiltered) > 0:
 		return empty("No instance matches the search and the filters.")
+	case f.Restricted:
+		return empty("No instances found. You see only the namespaces in which you have permission to list DatabasePolicies, " +
+			"for example through the ClusterRole mooring-view.")
 	default:
 		return empty("No instances found. Choose another namespace, or declare your database pods with a DatabasePolicy.")
 	}
@@ -132,29 +136,29 @@ func (i *Instance) row() g.Node {
 
 // load returns the cells for the columns in loadTitles.
 func (i *Instance) load() []g.Node {
-	measured := func(f report.Figure) g.Node {
+	measured := func(f soak.Figure) g.Node {
 		if _, ok := i.Figures[f]; !ok {
 			return g.Text("–")
 		}
 		return g.Text(f.Text(i.Figures))
 	}
-	return []g.Node{i.cpu(), i.memory(), measured(report.Rate), measured(report.P99), measured(report.Errors), measured(report.Lag)}
+	return []g.Node{i.cpu(), i.memory(), measured(soak.Rate), measured(soak.P99), measured(soak.Errors), measured(soak.Lag)}
 }
 
 func (i *Instance) cpu() g.Node {
-	limit := report.Figures{report.CPU: i.CPULimit}
-	if _, ok := i.Figures[report.CPU]; !ok {
+	limit := soak.Figures{soak.CPU: i.CPULimit}
+	if _, ok := i.Figures[soak.CPU]; !ok {
 		return g.Text("–")
 	}
-	return share(report.CPU.Text(i.Figures), i.Figures[report.CPU], i.CPULimit, report.CPU.Text(limit))
+	return share(soak.CPU.Text(i.Figures), i.Figures[soak.CPU], i.CPULimit, soak.CPU.Text(limit))
 }
 
 func (i *Instance) memory() g.Node {
-	limit := report.Figures{report.MemoryInUse: i.MemoryLimit}
-	if _, ok := i.Figures[report.MemoryInUse]; !ok {
+	limit := soak.Figures{soak.MemoryInUse: i.MemoryLimit}
+	if _, ok := i.Figures[soak.MemoryInUse]; !ok {
 		return g.Text("–")
 	}
-	return share(report.MemoryInUse.Text(i.Figures), i.Figures[report.MemoryInUse], i.MemoryLimit, report.MemoryInUse.Text(limit))
+	return share(soak.MemoryInUse.Text(i.Figures), i.Figures[soak.MemoryInUse], i.MemoryLimit, soak.MemoryInUse.Text(limit))
 }
 
 // state renders the active faults and the problem. If there are neither, it renders the text well.
@@ -171,7 +175,7 @@ func (i *Instance) stateCell() g.Node {
 
 // Detail renders an instance with its metrics of the last half hour. missing explains why they are
 // unavailable, if they are. nodes is true if the user may view nodes.
-func (i *Instance) Detail(steps []report.Step, from float64, findings []report.Finding, missing string, nodes bool) Main {
+func (i *Instance) Detail(steps []soak.Step, from float64, findings []report.Finding, missing string, nodes bool) Main {
 	host := g.Text(i.Node)
 	if nodes {
 		host = h.A(h.Href(nodePath(i.Node)), host)
@@ -198,14 +202,14 @@ func or(text, otherwise string) string {
 	return text
 }
 
-func nodePath(name string) string { return "/nodes?node=" + url.QueryEscape(name) }
+func nodePath(name string) string { return "nodes?node=" + url.QueryEscape(name) }
 
 // Nodes renders nodes and the placement of their instances. after is the name of the last node if
 // another page follows, and "" otherwise.
 func Nodes(all []Node, after string) Main {
 	var more g.Node
 	if after != "" {
-		more = h.P(h.A(h.Href("/nodes?after="+url.QueryEscape(after)), g.Text("More nodes")))
+		more = h.P(h.A(h.Href("nodes?after="+url.QueryEscape(after)), g.Text("More nodes")))
 	}
 	return Main{title: "Nodes", body: g.Group{
 		h.H1(g.Text("Nodes")),
@@ -223,10 +227,10 @@ func (n *Node) draw() g.Node {
 		h.H2(g.Text(n.Name)), h.Small(g.Text("agent "+n.Version)),
 		g.Map(n.Lines, Line.draw),
 		g.Map(n.Zones, func(z Zone) g.Node {
-			used := report.Figures{report.MemoryInUse: z.Total - z.Free}
-			total := report.Figures{report.MemoryInUse: z.Total}
+			used := soak.Figures{soak.MemoryInUse: z.Total - z.Free}
+			total := soak.Figures{soak.MemoryInUse: z.Total}
 			return h.Div(h.Class("zone"),
-				h.Small(g.Textf("NUMA node %d, CPUs %s, %s of %s in use", z.ID, z.CPUs, report.MemoryInUse.Text(used), report.MemoryInUse.Text(total))),
+				h.Small(g.Textf("NUMA node %d, CPUs %s, %s of %s in use", z.ID, z.CPUs, soak.MemoryInUse.Text(used), soak.MemoryInUse.Text(total))),
 				h.Meter(g.Attr("min", "0"), g.Attr("max", "1"), g.Attr("high", "0.9"), h.Value(strconv.FormatFloat(1-z.Free/max(z.Total, 1), 'f', 3, 64))),
 				g.Map(z.Lines, Line.draw),
 				instanceList(z.Instances),

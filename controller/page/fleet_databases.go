@@ -11,6 +11,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/explain"
 	"github.com/mooring-dev/mooring/controller/query"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -32,9 +33,10 @@ type databaseTile struct {
 	shard ShardState
 }
 
-// isDown reports whether a shard cannot be written. A database that has failed over is not down.
+// isDown reports whether a shard cannot be written or reached. A database that has failed over is not down.
 func (s ShardState) isDown() bool {
-	return s.Severity != "" && (s.Is == string(v1alpha1.ShardNoPrimary) || s.Is == string(v1alpha1.ShardNoMembers))
+	down := []string{string(v1alpha1.ShardNoPrimary), string(v1alpha1.ShardNoMembers), v1alpha1.KindUnreachable}
+	return s.Severity != "" && slices.Contains(down, s.Is)
 }
 
 func (s ShardState) isCritical() bool { return s.Severity == agentpb.HealthCritical }
@@ -139,7 +141,16 @@ func (f Fleet) drawTile(t databaseTile) g.Node {
 func (t databaseTile) trouble() string {
 	worst := t.worst()
 	if !t.shard.isCritical() && worst.Finding && worst.health() == agentpb.HealthCritical {
-		return worst.Trouble
+		return t.causeOf(worst).Trouble
 	}
-	return cmp.Or(t.shard.Title, worst.Trouble)
+	return cmp.Or(t.shard.Title, t.causeOf(worst).Trouble)
+}
+
+// causeOf returns the data node with the worst finding if x is a gateway that may only pass that on, and otherwise x.
+func (t databaseTile) causeOf(x *Instance) *Instance {
+	behind := slices.DeleteFunc(slices.Clone(t.members), func(m *Instance) bool { return m.Gateway || !m.Finding })
+	if !x.Gateway || !explain.IsGatewaySymptom(x.Kind) || len(behind) == 0 {
+		return x
+	}
+	return databaseTile{members: behind}.worst()
 }

@@ -9,7 +9,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/agent/soak"
 )
 
 // healthOrder starts with the worst.
@@ -108,8 +108,8 @@ func (f Fleet) list() g.Node {
 			load.content = h.Div(h.Class("load "+i.health()), sparkline(i.Trend, 1), h.Span(load.content))
 		}
 		t.add(cell{content: g.Group{name, h.Small(text(joined(i.Engine, i.Role, i.Grade, i.Node)))}}, i.healthCell(), load,
-			i.cell(report.Rate, 0), i.cell(report.P99, 0), i.cell(report.Errors, 0),
-			i.cell(report.CPU, i.CPULimit), i.cell(report.MemoryInUse, i.MemoryLimit), i.cell(report.Lag, 0))
+			i.cell(soak.Rate, 0), i.cell(soak.P99, 0), i.cell(soak.Errors, 0),
+			i.cell(soak.CPU, i.CPULimit), i.cell(soak.MemoryInUse, i.MemoryLimit), i.cell(soak.Lag, 0))
 	}
 	return h.Div(h.Class("fleet"), t.draw(), omittedNote(len(f.Instances)-len(shown), "instances"))
 }
@@ -127,8 +127,8 @@ func (i *Instance) healthCell() cell {
 }
 
 // cell renders a current metric, and its limit unless that is 0.
-func (i *Instance) cell(f report.Figure, limit float64) cell {
-	if _, hidden := i.Figures[report.ErrorsSeen]; hidden && f == report.Errors {
+func (i *Instance) cell(f soak.Figure, limit float64) cell {
+	if _, hidden := i.Figures[soak.ErrorsSeen]; hidden && f == soak.Errors {
 		return optionalCell(nil)
 	}
 	v, ok := i.Figures[f]

@@ -88,5 +88,5 @@ func TestAReportDoesNotChange(t *testing.T) {
 	require.NotContains(t, b.String(), "live.js")
 	require.NotContains(t, b.String(), "http-equiv=\"refresh\"")
 	require.Contains(t, textOf(t, pages()["beside"]), "duration|60 s|2 min|")
-	require.Contains(t, b.String(), `href="/reports/core-banking/ledger-replica-slow-41/beside/ledger-replica-slow-39"`)
+	require.Contains(t, b.String(), `href="reports/core-banking/ledger-replica-slow-41/beside/ledger-replica-slow-39"`)
 }

@@ -8,7 +8,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/agent/soak"
 )
 
 // number formats a value with at most three significant digits.
@@ -21,20 +21,20 @@ func number(v float64) string {
 	case v > 0 && v < 0.001:
 		return "<0.001"
 	}
-	return report.Rate.Text(report.Figures{report.Rate: v})
+	return soak.Rate.Text(soak.Figures{soak.Rate: v})
 }
 
-func seconds(v float64) string { return report.P99.Text(report.Figures{report.P99: v}) }
+func seconds(v float64) string { return soak.P99.Text(soak.Figures{soak.P99: v}) }
 
 func percentage(share float64) string { return number(math.Round(1000*share)/10) + "%" }
 
 // valueText formats a value in the unit of a metric.
-func valueText(f report.Figure, v float64) string {
+func valueText(f soak.Figure, v float64) string {
 	switch f {
-	case meanLatency, atGateways(meanLatency), report.P99, report.Lag, report.RoundTrip:
+	case meanLatency, atGateways(meanLatency), soak.P99, soak.Lag, soak.RoundTrip:
 		return seconds(v)
-	case report.MemoryInUse:
-		return f.Text(report.Figures{f: v})
+	case soak.MemoryInUse:
+		return f.Text(soak.Figures{f: v})
 	}
 	return number(v)
 }

@@ -31,6 +31,8 @@ var (
 	tableScript string
 	//go:embed live.js
 	liveScript string
+	//go:embed access.js
+	accessScript string
 )
 
 // Stylesheet returns the CSS of all pages.
@@ -80,18 +82,19 @@ func (f Frame) Write(w io.Writer, m Main) error {
 		return writeExport(w, m)
 	}
 	link := func(to, text string) g.Node { return h.A(h.Href(to), g.Text(text)) }
+	onController := f.User != ""
 	head := g.Group{
 		h.Base(h.Href(or(f.Base, "/"))), h.Link(h.Rel("stylesheet"), h.Href(or(f.Base, "/")+"style.css")),
 		g.If(!m.static || m.interactive, h.Script(h.Src("live.js"), h.Defer())),
+		g.If(onController, h.Script(h.Src("access.js"), h.Defer())),
 		g.If(!m.static, h.NoScript(h.Meta(g.Attr("http-equiv", "refresh"), h.Content("15")))),
 	}
-	onController := f.Base == ""
 	return writeHTML(w, m.title, head, g.If(!m.static, h.Class("live")),
 		h.Nav(h.B(g.Text("Mooring")), link("./", "Fleet"), link(inspectionPath, "Inspection"), link(recordsPath, "Records"),
-			g.If(f.Nodes, link("/nodes", "Nodes")),
-			g.If(onController, g.Group{link("/experiments", "Experiments"), link("/reports", "Reports")}),
+			g.If(f.Nodes, link("nodes", "Nodes")),
+			g.If(onController, g.Group{link("experiments", "Experiments"), link("reports", "Reports")}),
 			h.Small(h.Class("updated"), g.Text("Updated "), h.Span(h.ID("as-of"), g.Text(f.Now.Format(stampLayout)))),
-			g.If(onController, h.Form(h.Method("post"), h.Action("/logout"),
+			g.If(onController, h.Form(h.Method("post"), h.Action("logout"),
 				h.Small(g.Text(f.User+" ")), h.Button(g.Text("Log out"))))),
 		h.P(h.ID("stale"), h.Class("alert"), h.Role("alert"), g.Attr("hidden")),
 		h.Main(m.node()),
@@ -99,8 +102,8 @@ func (f Frame) Write(w io.Writer, m Main) error {
 }
 
 // Login writes the login form. message explains why the previous token was rejected, and is
-// empty on the first attempt.
-func Login(w io.Writer, message string) error {
+// empty on the first attempt. next is the address to open afterwards.
+func Login(w io.Writer, message, next string) error {
 	var bad g.Node
 	if message != "" {
 		bad = h.P(h.Class("bad"), g.Text(message))
@@ -109,6 +112,7 @@ func Login(w io.Writer, message string) error {
 		h.H1(g.Text("Mooring")),
 		h.P(g.Text("Log in with a Kubernetes token for this cluster. You can see the namespaces in which you have permission to list DatabasePolicies.")), bad,
 		h.Form(h.Method("post"), h.Action("/login"),
+			h.Input(h.Type("hidden"), h.Name("next"), h.Value(next)),
 			h.Label(h.For("token"), g.Text("Token")),
 			h.Input(h.ID("token"), h.Name("token"), h.Type("password"), h.AutoComplete("off"), h.Required(), h.AutoFocus()),
 			h.Button(g.Text("Log in"))),
@@ -116,9 +120,9 @@ func Login(w io.Writer, message string) error {
 	))
 }
 
-// Apart writes a page with a single message, such as "not found".
-func Apart(w io.Writer, title, text string) error {
-	return writeDocument(w, title, h.Main(h.H1(g.Text(title)), h.P(g.Text(text)), h.P(h.A(h.Href("/"), g.Text("Back to the fleet overview")))))
+// Apart writes a page with a single message, such as "not found". base is the path of the fleet page.
+func Apart(w io.Writer, base, title, text string) error {
+	return writeDocument(w, title, h.Main(h.H1(g.Text(title)), h.P(g.Text(text)), h.P(h.A(h.Href(base), g.Text("Back to the fleet overview")))))
 }
 
 func writeDocument(w io.Writer, title string, body g.Node) error {

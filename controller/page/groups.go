@@ -9,18 +9,18 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/agent/soak"
 )
 
 // aggregate aggregates instances. Rates, CPU and memory are sums, and latency and lag are maximums. The
 // result has a limit only if every instance has one.
 func aggregate(all []Instance) Instance {
-	sum := Instance{Figures: report.Figures{}}
+	sum := Instance{Figures: soak.Figures{}}
 	cpu, memory := true, true
 	for i := range all {
 		x := &all[i]
 		for f, v := range x.Figures {
-			if f == report.P99 || f == report.Lag {
+			if f == soak.P99 || f == soak.Lag {
 				sum.Figures[f] = max(sum.Figures[f], v)
 			} else {
 				sum.Figures[f] += v

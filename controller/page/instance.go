@@ -8,8 +8,8 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/query"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 const needsRole = "To see statements and blockers, you need the ClusterRole mooring-diagnose in this namespace."
@@ -50,10 +50,13 @@ type instancePage struct {
 	period              *Period
 	shown, earlier      query.Instance
 	reply               *agentpb.DiagnoseReply
-	steps, earlierSteps []report.Step
+	steps, earlierSteps []soak.Step
 }
 
 func newInstancePage(v view, period *Period, shown query.Instance) *instancePage {
+	if e := shown.Diagnosis.Value.GetExplain(); e.GetWidened() {
+		v = v.widenedTo(e.GetFrom().AsTime(), e.GetTo().AsTime())
+	}
 	p := &instancePage{view: v, axis: v, period: period, shown: shown, reply: shown.Diagnosis.Value}
 	for _, in := range period.Incidents {
 		first := in.Diagnosis.Value.GetIncidents().GetSince().AsTime().Truncate(time.Second)
@@ -160,7 +163,7 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 		first = findings[0]
 	}
 	var present Instance
-	if p.live || first == nil && p.now.Sub(p.to) < time.Minute {
+	if p.live || first == nil && p.now.Sub(p.to) < stepInterval {
 		present = p.instance()
 	}
 	missing, missingAtEnd := p.unmeasured()
@@ -186,7 +189,7 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 		if present.Trouble != "" && !present.Finding {
 			line("Also:", text(present.Trouble))
 		}
-	// The fleet keeps a finding for a while after its end, so that alerts do not flap.
+	// The fleet learns of a finding's end a step later.
 	case present.Trouble != "" && (!present.Finding || first == nil):
 		level, title = present.health(), present.Trouble
 	case len(p.steps) == 0:
@@ -228,7 +231,7 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 		when = "What was not measured is listed at the end of the page."
 	}
 	return h.Section(h.Class("card answer "+printable(level)),
-		h.Div(badge(level), h.H2(p.headline(title)), h.Small(g.Text(when))), lines)
+		h.Div(badge(level), h.H2(p.headline(title)), h.Small(g.Text(when))), lines, p.wideningNote())
 }
 
 func (p *instancePage) coverage() g.Node {

@@ -64,7 +64,7 @@ function connect() {
 	stream.onerror = () => {
 		disconnect();
 		const expired = alive && !failure; // the server ends every stream after a while
-		if (!expired) warn(failure ?? "The server cannot be reached, or your login has ended.");
+		if (!expired) warn(failure ?? "The server cannot be reached.");
 		retry = setTimeout(connect, expired ? 1000 : 5000);
 	};
 	expectHeartbeat();

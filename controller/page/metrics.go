@@ -11,15 +11,16 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	agentstate "github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // Metrics that reports do not have.
 const (
-	totalLoad   report.Figure = "load"
-	meanLatency report.Figure = "meanSeconds"
-	cpuLimit    report.Figure = "cpuLimitCores"
+	totalLoad   soak.Figure = "load"
+	meanLatency soak.Figure = "meanSeconds"
+	cpuLimit    soak.Figure = "cpuLimitCores"
 )
 
 func waitSeries() (all []series) {
@@ -28,14 +29,14 @@ func waitSeries() (all []series) {
 		if class == agentstate.WaitAsleep {
 			name += " (lock or other wait)"
 		}
-		all = append(all, series{report.Load + report.Figure(class), name, "area " + string(class)})
+		all = append(all, series{soak.Load + soak.Figure(class), name, "area " + string(class)})
 	}
 	return all
 }
 
 // stepsOf converts the steps of a reply. Their load includes running statements, so that a chart shows a lock wait
 // while it lasts.
-func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []report.Step) {
+func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []soak.Step) {
 	history := proto.CloneOf(&agentpb.HistoryReply{Steps: r.GetSteps()})
 	for _, s := range history.Steps {
 		s.TimeSplit = cmp.Or(s.GetLoad(), s.GetTimeSplit())
@@ -60,21 +61,21 @@ func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []
 }
 
 // summarize returns the average of a metric where it was measured. Percentiles have none, so it returns the highest.
-func summarize(steps []report.Step, f report.Figure) (_ float64, known bool) {
+func summarize(steps []soak.Step, f soak.Figure) (_ float64, known bool) {
 	var sum, weights float64
 	for _, s := range steps {
-		if _, hidden := s.Figures[report.ErrorsSeen]; hidden && f == report.Errors {
+		if _, hidden := s.Figures[soak.ErrorsSeen]; hidden && f == soak.Errors {
 			return 0, false
 		}
 		if v, ok := s.Figures[f]; ok {
 			weight := s.Seconds
 			if f == meanLatency {
-				weight *= s.Figures[report.Rate]
+				weight *= s.Figures[soak.Rate]
 			}
 			sum, weights = sum+v*weight, weights+weight
 		}
 	}
-	if f == report.P99 {
+	if f == soak.P99 {
 		return peak(steps, f), weights > 0
 	}
 	return sum / weights, weights > 0
@@ -82,14 +83,14 @@ func summarize(steps []report.Step, f report.Figure) (_ float64, known bool) {
 
 // overPeriod is summarize, but takes the rates of a statement from its totals, as the table does. Its steps cover
 // only the time in which it was among the heaviest.
-func (p *instancePage) overPeriod(r *agentpb.DiagnoseReply, steps []report.Step, f report.Figure) (_ float64, known bool) {
+func (p *instancePage) overPeriod(r *agentpb.DiagnoseReply, steps []soak.Step, f soak.Figure) (_ float64, known bool) {
 	if p.digest != "" && len(r.GetDigests()) > 0 {
 		switch d := r.GetDigests()[0]; f {
 		case totalLoad:
 			return d.GetLoad(), true
-		case report.Rate:
+		case soak.Rate:
 			return d.GetCallsPerSecond(), true
-		case report.Errors:
+		case soak.Errors:
 			return d.GetErrorsPerSecond(), d.ErrorsPerSecond != nil
 		}
 	}
@@ -97,7 +98,7 @@ func (p *instancePage) overPeriod(r *agentpb.DiagnoseReply, steps []report.Step,
 }
 
 func (p *instancePage) summary() g.Node {
-	one := func(f report.Figure, label, suffix string) g.Node {
+	one := func(f soak.Figure, label, suffix string) g.Node {
 		v, known := p.overPeriod(p.reply, p.steps, f)
 		if !known {
 			return h.Div(h.Dt(g.Text(label)), h.Dd(h.Small(g.Text("unknown"))))
@@ -112,9 +113,9 @@ func (p *instancePage) summary() g.Node {
 		limit = " of " + number(cores)
 	}
 	return h.Dl(h.Class("summary"),
-		one(totalLoad, "Average load", ""), one(report.Rate, "Calls/s", ""), one(meanLatency, "Mean latency", ""),
-		one(report.P99, "Highest p99", ""), one(report.Errors, "Errors/s", ""),
-		g.If(p.digest == "", one(report.CPU, "CPU cores", limit)),
+		one(totalLoad, "Average load", ""), one(soak.Rate, "Calls/s", ""), one(meanLatency, "Mean latency", ""),
+		one(soak.P99, "Highest p99", ""), one(soak.Errors, "Errors/s", ""),
+		g.If(p.digest == "", one(soak.CPU, "CPU cores", limit)),
 	)
 }
 
@@ -153,19 +154,19 @@ func empty(message string) g.Node { return h.P(h.Class("empty"), g.Text(message)
 
 // metrics renders the small charts, and names those that would be flat or empty.
 func (p *instancePage) metrics() g.Node {
-	simple := func(title string, f report.Figure) chart { return p.chart(title, series{f, "selected", "a"}) }
+	simple := func(title string, f soak.Figure) chart { return p.chart(title, series{f, "selected", "a"}) }
 	charts := []chart{
-		simple("Calls per second", report.Rate),
-		p.chart("Latency", series{report.P99, "p99", "a"}, series{meanLatency, "mean", "b"}),
-		simple("Errors per second", report.Errors),
+		simple("Calls per second", soak.Rate),
+		p.chart("Latency", series{soak.P99, "p99", "a"}, series{meanLatency, "mean", "b"}),
+		simple("Errors per second", soak.Errors),
 	}
 	if p.digest == "" {
 		charts = append(charts,
-			p.chart("CPU cores", series{report.CPU, "used", "a"}, series{cpuLimit, "limit", "limit"}),
-			simple("Memory", report.MemoryInUse), simple("Connections", report.Connections),
-			simple("Replication lag", report.Lag), simple("Client round-trip time", report.RoundTrip),
-			simple("Retransmissions per second", report.Retransmissions), simple("Resets per second", report.Resets),
-			simple("Failed connects per second", report.FailedConnects))
+			p.chart("CPU cores", series{soak.CPU, "used", "a"}, series{cpuLimit, "limit", "limit"}),
+			simple("Memory", soak.MemoryInUse), simple("Connections", soak.Connections),
+			simple("Replication lag", soak.Lag), simple("Client round-trip time", soak.RoundTrip),
+			simple("Retransmissions per second", soak.Retransmissions), simple("Resets per second", soak.Resets),
+			simple("Failed connects per second", soak.FailedConnects))
 	}
 	var drawn g.Group
 	var zero, unknown []string

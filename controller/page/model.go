@@ -3,18 +3,19 @@ package page
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // Frame is the data for the navigation bar and footer of every page.
 type Frame struct {
-	// User is the logged-in user, and Now is the time of the request.
+	// User is the logged-in user, and Now is the time of the request. A site without a login has only the pages of a
+	// Source.
 	User string
 	Now  time.Time
 	// Nodes is true if the user may view nodes.
 	Nodes bool
-	// Base is the path of the fleet page on a site that has only the pages of a Source, and no login.
+	// Base is the path of the fleet page. The default is "/".
 	Base string
 }
 
@@ -41,6 +42,8 @@ type Fleet struct {
 	Host       string
 	// Instances match the filters and are in display order.
 	Instances []Instance
+	// Restricted is true if namespaces may be missing, because the user may not see them.
+	Restricted bool
 	// Agents counts agents by state, and Machines describes their nodes. Both are set only if the user
 	// may view the whole fleet.
 	Agents   map[string]int
@@ -66,7 +69,7 @@ type Instance struct {
 	// Zone is the instance's NUMA node, or "" if it can use several.
 	Zone string
 	// Figures are the current metrics. CPULimit and MemoryLimit are 0 if there is no limit.
-	Figures     report.Figures
+	Figures     soak.Figures
 	CPULimit    float64
 	MemoryLimit float64
 	// Faults lists the active faults.
@@ -74,6 +77,8 @@ type Instance struct {
 	// Trouble describes the instance's problem, or is empty. Finding is true if that is the title of a finding.
 	Trouble string
 	Finding bool
+	// Kind is that of the finding.
+	Kind string `json:",omitempty"`
 	// Health is a result of agentpb.Diagnosis.Health.
 	Health string
 	// Missing says why the health is unknown, and what to do.
@@ -164,7 +169,7 @@ type Target struct {
 	Began, Ended                    time.Time
 	Recovered                       bool
 	// Figures are the instance's current metrics.
-	Figures report.Figures
+	Figures soak.Figures
 }
 
 // Event is a state change in an experiment's timeline.

@@ -10,7 +10,7 @@ import (
 )
 
 func (e *Experiment) reportPath() string {
-	return "/reports/" + url.PathEscape(e.Namespace) + "/" + url.PathEscape(e.Name)
+	return "reports/" + url.PathEscape(e.Namespace) + "/" + url.PathEscape(e.Name)
 }
 
 func (e *Experiment) comparisonPath(other string) string {
@@ -35,7 +35,7 @@ func drills(all []Drill) g.Node {
 	return g.Group{h.H2(g.Text("Workflows")), table("", titles, g.Map(all, func(d Drill) g.Node {
 		links := g.Text("archived file only")
 		if d.Report {
-			path := "/drills/" + url.PathEscape(d.Namespace) + "/" + url.PathEscape(d.Name)
+			path := "drills/" + url.PathEscape(d.Namespace) + "/" + url.PathEscape(d.Name)
 			links = g.Group{h.A(h.Href(path+"/html"), g.Text("page")), g.Text(" · "), h.A(h.Href(path+"/json"), g.Text("JSON"))}
 		}
 		x := Experiment{Phase: d.Phase}

@@ -30,11 +30,14 @@ func Protect(h http.Header) {
 	h.Set("Cache-Control", "no-store")
 }
 
-// ServeAsset serves /style.css and /live.js.
+// ServeAsset serves /style.css, /live.js and /access.js.
 func ServeAsset(out http.ResponseWriter, in *http.Request) {
 	kind, body := "text/css", Stylesheet
-	if in.URL.Path == "/live.js" {
+	switch in.URL.Path {
+	case "/live.js":
 		kind, body = "text/javascript", Script
+	case "/access.js":
+		kind, body = "text/javascript", func() string { return accessScript }
 	}
 	out.Header().Set("Content-Type", kind+"; charset=utf-8")
 	fmt.Fprint(out, body())

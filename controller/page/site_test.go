@@ -45,7 +45,8 @@ func blocked(spec v1alpha1.DiagnosticQuerySpec) *page.Period {
 			Changes: []*agentpb.RecordedChange{{Time: since, Kind: "ddl", Detail: markup}},
 			Findings: []*agentpb.Finding{{
 				Severity: "critical", Title: "2 statements blocked", Since: since, Next: "end it: KILL 41",
-				Evidence: []string{"blocker: session 41", "> waiting: session 42", markup},
+				Evidence: []string{"blocker: session 41", "> waiting: session 42", markup}, ChainLines: 2,
+				Advice: []*agentpb.AdviceStep{{Action: "end-blocker", Argument: "KILL 41"}},
 				Blocking: &agentpb.Blocking{Waiting: 2, Chain: []*agentpb.ChainLink{
 					{Session: &agentpb.Session{Id: 41, Application: markup, Text: markup}, EndCommand: "KILL 41"},
 					{Depth: 1, Session: &agentpb.Session{Id: 42}}, {Depth: 2, Session: &agentpb.Session{Id: 43}},

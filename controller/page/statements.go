@@ -10,8 +10,8 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	agentstate "github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // combinedDigests describes the digests that stand for no single text.
@@ -38,11 +38,11 @@ func (v view) statementLink(digest, sql string) g.Node {
 }
 
 // waitsOf returns the share of each wait class in a digest's load.
-func waitsOf(d *agentpb.DigestLoad) report.Figures {
+func waitsOf(d *agentpb.DigestLoad) soak.Figures {
 	f := stepsOf(&agentpb.DiagnoseReply{Steps: []*agentpb.HistoryStep{{
 		Length: durationpb.New(time.Second), Statements: true, Load: d.GetLoadSplit(), TimeSplit: d.GetTimeSplit(),
 	}}}, time.Time{}, nil)[0].Figures
-	shares := report.Figures{}
+	shares := soak.Figures{}
 	for _, w := range waitSeries() {
 		if f[w.figure] > 0 {
 			shares[w.figure] = f[w.figure] / f[totalLoad]
@@ -76,9 +76,6 @@ func (p *instancePage) statements() dataTable {
 		title:   "Statements",
 		columns: []string{"Statement", "Load", "Main wait", "Trend", "Calls/s", "Mean", "p99", "Errors/s"},
 		note:    "The history keeps the heaviest statements of each step, so light ones can be undercounted. p99 is the highest.",
-	}
-	if !p.reply.GetDetail() {
-		t.note = "To see more statements and their history, upgrade the agent."
 	}
 	all := slices.SortedStableFunc(slices.Values(p.reply.GetDigests()), func(a, b *agentpb.DigestLoad) int {
 		return cmp.Compare(b.GetLoad(), a.GetLoad())

@@ -49,6 +49,8 @@ type view struct {
 	search map[string]string
 	// A live view ends now. An exported one has no links or controls.
 	live, export bool
+	// requested is the title of the period that the user chose, if a wider one is shown.
+	requested string
 }
 
 func parseView(u *url.URL, now time.Time) (view, error) {
@@ -117,6 +119,19 @@ func (v view) between(from, to time.Time) view {
 	v.to, v.finding = to.In(v.now.Location()), ""
 	v.from, v.live = v.to.Add(-min(max(to.Sub(from), minPeriod), maxPeriod)), false
 	return v
+}
+
+// widenedTo returns the view of the period that the agents have answered for, in whole seconds.
+func (v view) widenedTo(from, to time.Time) view {
+	wider := v.between(from.Truncate(time.Second), to.Add(time.Second-1).Truncate(time.Second))
+	wider.finding = v.finding
+	wider.requested = v.title()
+	return wider
+}
+
+func (v view) wideningNote() g.Node {
+	return g.If(v.requested != "", h.P(h.B(g.Text("Wider period: ")),
+		g.Textf("only longer intervals are left of %s, so this page shows %s.", v.requested, v.title())))
 }
 
 // moved shifts the start and the end. A view that reaches the present becomes live.

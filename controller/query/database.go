@@ -15,11 +15,13 @@ import (
 type Database struct {
 	Name string `json:"name"`
 	// From and To delimit the measured part of the period. Live is true if the period ends now.
-	From     time.Time `json:"from"`
-	To       time.Time `json:"to"`
-	Live     bool      `json:"live"`
-	Gateways []Member  `json:"gateways,omitempty"`
-	Shards   []Shard   `json:"shards"`
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+	Live bool      `json:"live"`
+	// Widened is true if they include more than the requested period, because only longer intervals are left.
+	Widened  bool     `json:"widened,omitempty"`
+	Gateways []Member `json:"gateways,omitempty"`
+	Shards   []Shard  `json:"shards"`
 	// ConfigServers store the layout of the shards. They are not part of any sum.
 	ConfigServers []Member `json:"configServers,omitempty"`
 	// Statements are those with the highest load on the shards.

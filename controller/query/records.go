@@ -26,6 +26,9 @@ type Records struct {
 	Groups  []Message[*agentpb.RecordGroup] `json:"groups,omitempty"`
 	// MoreGroups counts the groups beyond the limit.
 	MoreGroups int `json:"moreGroups,omitempty"`
+	// Ungrouped counts the records in the group "(other)", which has the keys beyond the limit of a search. The sums of
+	// the other groups can lack those records.
+	Ungrouped uint64 `json:"ungrouped,omitempty"`
 	// Path follows a trace or an execution. It is nil if none was found.
 	Path *Path `json:"path,omitempty"`
 	// Members are those that were searched.
@@ -89,6 +92,8 @@ type SearchedMember struct {
 	Error string                        `json:"error,omitempty"`
 	Gaps  []Message[*agentpb.RecordGap] `json:"gaps,omitempty"`
 	Notes []string                      `json:"notes,omitempty"`
+	// Incomplete is true if one of the gaps can have records that match the search.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // Count says how many records match, and how many of them the reply has.
@@ -114,7 +119,7 @@ func (r *Records) KeysOf(g *agentpb.RecordGroup) []string {
 	return slices.Clone(g.GetKeys())
 }
 
-// Failures describes the members and nodes that could not be searched.
+// Failures says why the answer is incomplete. It returns nil if it is complete.
 func (r *Records) Failures() (lines []string) {
 	for _, m := range r.Members {
 		if m.Error != "" {
@@ -124,7 +129,47 @@ func (r *Records) Failures() (lines []string) {
 	for _, node := range r.MissingNodes {
 		lines = append(lines, fmt.Sprintf("node %q was not searched: run `kubectl mooring status` to check its agent", node))
 	}
+
+	var incomplete []string
+	for _, m := range r.Members {
+		if m.Incomplete {
+			incomplete = append(incomplete, m.Name)
+		}
+	}
+	if incomplete != nil {
+		lines = append(lines, "the answer may lack matching records of "+someOf(incomplete)+": see the notes on what is missing")
+	}
+
+	if r.Ungrouped > 0 {
+		lines = append(lines, fmt.Sprintf("there are too many groups, so %d records count as (other), and the sums may lack them: "+
+			"add a filter, or group by fewer dimensions", r.Ungrouped))
+	}
 	return lines
+}
+
+// AddFailures takes over from a later page what that lacks.
+func (r *Records) AddFailures(page *Records) {
+	for _, m := range page.Members {
+		at := slices.IndexFunc(r.Members, func(known SearchedMember) bool { return known.Name == m.Name })
+		if at < 0 {
+			r.Members = append(r.Members, m)
+			continue
+		}
+
+		known := &r.Members[at]
+		known.Error = cmp.Or(known.Error, m.Error)
+		known.Incomplete = known.Incomplete || m.Incomplete
+		for _, g := range m.Gaps {
+			sameCause := func(k Message[*agentpb.RecordGap]) bool {
+				return k.Value.GetKind() == g.Value.GetKind() && k.Value.GetReason() == g.Value.GetReason()
+			}
+			if !slices.ContainsFunc(known.Gaps, sameCause) {
+				known.Gaps = append(known.Gaps, g)
+			}
+		}
+	}
+
+	r.MissingNodes = slices.Compact(slices.Sorted(slices.Values(append(r.MissingNodes, page.MissingNodes...))))
 }
 
 // Dropped describes the records that the searched members lack, with times in a zone. It returns at least one line.
@@ -142,17 +187,21 @@ func (r *Records) Dropped(zone *time.Location) (lines []string) {
 		}
 	}
 	for i, line := range lines {
-		const named = 3
-		names := members[line]
-		if more := len(names) - named; more > 1 {
-			names = append(names[:named], fmt.Sprintf("and %d more", more))
-		}
-		lines[i] = strings.Join(names, ", ") + ": " + line
+		lines[i] = someOf(members[line]) + ": " + line
 	}
 	if lines == nil {
 		return []string{"no member that was searched reports dropped records in this period"}
 	}
 	return lines
+}
+
+// someOf names the first few members.
+func someOf(names []string) string {
+	const named = 3
+	if more := len(names) - named; more > 1 {
+		return fmt.Sprintf("%s, and %d more", strings.Join(names[:named], ", "), more)
+	}
+	return strings.Join(names, ", ")
 }
 
 // gapReasons complete "records are missing, because".
@@ -161,6 +210,10 @@ var gapReasons = map[string]string{
 	"rate":        "they arrived too fast",
 	"disk":        "the node's disk was full or failing",
 	"damaged":     "a file is corrupt",
+	"unreadable":  "the node's disk is failing or does not respond",
+	"unsearched":  "the search ran out of time: select fewer members or a shorter period",
+	"textless":    "the search needs their tables, which are hidden or were removed with the statement texts",
+	"off":         "the statements of this server are not monitored: run `kubectl mooring status`",
 	"probe":       "the statement probe was over its limits",
 	"stopped":     "no agent was recording",
 	"lost":        "the statement probe lost audited statements",
@@ -172,6 +225,7 @@ var gapReasons = map[string]string{
 var gapKinds = map[string]string{
 	"": "records", "drop": "records of DROP and TRUNCATE", "rule": "records of audit rules", "gap": "counts of dropped records",
 	"refused": "records of refused logins", "ddl": "records of DDL", "privilege": "records of privilege changes",
+	agentpb.CategoryTemporary: "records of temporary tables", agentpb.CategoryRepeated: "records of changes that are repeated all day",
 }
 
 func gapText(g *agentpb.RecordGap, zone *time.Location) string {

@@ -14,7 +14,8 @@ type Reply struct {
 	MissingNodes []string `json:"missingNodes,omitempty"`
 	// Layers compare the gateways and data nodes of each database that has several.
 	Layers []Message[*agentpb.Layers] `json:"layers,omitempty"`
-	// Databases sum up those with several shards. In a large reply to Top, they replace the entries of their members.
+	// Databases has every database for Diagnose, and those with several shards for Top. In a large reply to Top, they
+	// replace the entries of their members.
 	Databases []*Database `json:"databases,omitempty"`
 }
 

@@ -22,6 +22,10 @@ type Audit struct {
 	// Changes has what was noticed after Since, the oldest first. Since is zero at the first inspection.
 	Since   time.Time     `json:"since,omitzero"`
 	Changes []AuditChange `json:"changes,omitempty"`
+	// EarlierUnknown is true if Since is later than requested, because a member was not observed before.
+	EarlierUnknown bool `json:"earlierUnknown,omitempty"`
+	// ChangesLost is true if an agent has lost changes of the requested period.
+	ChangesLost bool `json:"changesLost,omitempty"`
 }
 
 // AuditCheck is the result of one check of an Audit.
@@ -102,7 +106,15 @@ func (a *Audit) ChecksWith(result CheckResult) string {
 
 // ChangesTitle introduces the changes.
 func (a *Audit) ChangesTitle() string {
-	switch since := a.Since.UTC().Format(time.RFC3339); {
+	since := a.Since.UTC().Format(time.RFC3339)
+	switch {
+	case a.ChangesLost:
+		since += " (earlier ones were lost)"
+	case a.EarlierUnknown:
+		since += " (earlier ones are unknown)"
+	}
+
+	switch {
 	case a.Since.IsZero() && len(a.Changes) == 0:
 		return "No earlier inspection is known"
 	case a.Since.IsZero():

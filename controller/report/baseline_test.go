@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/soak"
 )
 
 // rateHistory returns a history with these statement rates in the twelve steps before a short fault and in the
@@ -15,7 +17,7 @@ func rateHistory(before [12]float64, during float64) Memory {
 		if i >= len(before) && i < len(before)+3 {
 			rate = during
 		}
-		m.Steps[i].Figures[Rate] = rate
+		m.Steps[i].Figures[soak.Rate] = rate
 	}
 	return m
 }

@@ -172,7 +172,7 @@ func (c *Canary) unprovenZero() bool {
 	return l != nil && l.Count == 0 && l.Replication != v1alpha1.ReplicationSynchronous
 }
 
-// writeGap is the resolution of the measured loss. Release v0.4.0 stored none, and always wrote at writeInterval.
+// writeGap is the resolution of the measured loss. A result that was stored without it used writeInterval.
 func (c *Canary) writeGap() time.Duration {
 	if gap := c.LostCommits.BlindSpot; gap != nil {
 		return gap.Duration

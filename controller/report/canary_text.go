@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -82,7 +83,7 @@ func (c *Canary) latency() Section {
 			continue
 		}
 		s.Rows = append(s.Rows, []string{
-			period, strconv.FormatInt(l.Commits, 10), seconds(l.P50.Seconds()), seconds(l.P99.Seconds()), seconds(l.Max.Seconds()),
+			period, strconv.FormatInt(l.Commits, 10), soak.FormatSeconds(l.P50.Seconds()), soak.FormatSeconds(l.P99.Seconds()), soak.FormatSeconds(l.Max.Seconds()),
 		})
 	}
 	return s

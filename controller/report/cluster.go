@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -83,7 +84,7 @@ func (f *Found) value(c *Canary, how string) string {
 	case *f.Seconds == 0:
 		return "0 s"
 	}
-	return how + " " + seconds(*f.Seconds)
+	return how + " " + soak.FormatSeconds(*f.Seconds)
 }
 
 // Member is an instance of a database cluster.
@@ -119,10 +120,14 @@ type span struct{ from, to float64 }
 type activity struct {
 	span
 	rate, lag float64
+	// oldest is the age of the oldest running statement, and abandoned the rate of those whose client gave up.
+	oldest, abandoned float64
+	// p99 is 0 if no statement has ended.
+	p99 float64
 }
 
 // newMember converts an instance's history to the report's time.
-func (r *Report) newMember(m Bystander, steps []Step) Member {
+func (r *Report) newMember(m Bystander, steps []soak.Step) Member {
 	x := Member{Pod: m.Pod, Node: m.Node, Missing: clip(m.Missing), cluster: m.Cluster, shard: m.Shard}
 	x.probed, x.probeFailure, x.inGroup = m.Probed, m.ProbeFailure, m.InGroup
 	for _, t := range m.Roles[:min(maxEvents, len(m.Roles))] {
@@ -133,14 +138,21 @@ func (r *Report) newMember(m Bystander, steps []Step) Member {
 		x.Roles = append(x.Roles, s)
 	}
 	slices.SortStableFunc(x.Roles, func(a, b RoleStep) int { return cmp.Compare(a.At, b.At) })
-	measured := func(f Figures, name Figure) float64 {
+	measured := func(f soak.Figures, name soak.Figure) float64 {
 		if v, ok := f[name]; ok {
 			return v
 		}
 		return -1
 	}
 	for _, s := range steps {
-		x.steps = append(x.steps, activity{span{s.At, s.End()}, measured(s.Figures, Rate), measured(s.Figures, Lag)})
+		rate, known := answeredRate(s.Figures)
+		if !known {
+			rate = -1
+		}
+		x.steps = append(x.steps, activity{
+			span: span{s.At, s.End()}, rate: rate, lag: measured(s.Figures, soak.Lag),
+			oldest: s.Figures[soak.OldestRunning], abandoned: s.Figures[soak.Abandoned], p99: s.Figures[soak.P99],
+		})
 	}
 	return x
 }
@@ -230,9 +242,9 @@ func (m *Member) primaryPeriods(r *Report) (certain, possible []span) {
 	}
 	// Clients may be cut off from a primary that its agent reaches.
 	if usual := m.baselineRate(); usual >= 1 {
-		certain = without(certain, m.stallPeriods(r, usual/10))
+		certain = without(certain, m.stallPeriods(r, stalledShare*usual))
 	}
-	return certain, possible
+	return without(certain, m.blockedPeriods(r)), possible
 }
 
 // baselineRate returns the member's average statements per second before the fault.
@@ -244,19 +256,6 @@ func (m *Member) baselineRate() float64 {
 		}
 	}
 	return sum / max(length, 1)
-}
-
-// stallPeriods returns the periods in which the member's statement rate was below least. A period must start
-// during the fault, because a later drop may only mean that clients are idle.
-func (m *Member) stallPeriods(r *Report, least float64) (out []span) {
-	stands := false
-	for _, s := range m.steps {
-		stands = s.to > 0 && s.rate >= 0 && s.rate < least && (stands || s.from < max(r.Lasted, longStep.Seconds()))
-		if stands {
-			out = append(out, span{max(0, s.from), s.to})
-		}
-	}
-	return out
 }
 
 // withoutPrimary computes how long the cluster had no working primary.
@@ -278,8 +277,11 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 		return Found{Text: fmt.Sprintf("it is unknown whether any primary answered statements after %s", from)}
 	}
 	text := fmt.Sprintf("no responding primary was observed for a period starting at %s", from)
+	if c.wasBlocked(r) {
+		text = fmt.Sprintf("statements on the primary were blocked for a period starting at %s", from)
+	}
 	if least > 0 {
-		text = fmt.Sprintf("no primary responded from %s, for at least %s", from, seconds(least))
+		text = fmt.Sprintf("no primary responded from %s, for at least %s", from, soak.FormatSeconds(least))
 	}
 	if before, after := c.primary(r, since), c.primary(r, r.To); before != "" {
 		text += fmt.Sprintf("; the primary was %s before and %s afterwards", before, after)
@@ -290,6 +292,13 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 		}
 	}
 	return Found{Seconds: &most, Resolution: round(most - least), Text: text}
+}
+
+// wasBlocked reports whether statements were blocked on a member that has been a primary.
+func (c *Cluster) wasBlocked(r *Report) bool {
+	return slices.ContainsFunc(c.Members, func(m Member) bool {
+		return slices.ContainsFunc(m.Roles, func(s RoleStep) bool { return s.Role == Primary }) && m.blockedPeriods(r) != nil
+	})
 }
 
 // primary returns the pod that was certainly the primary at the given time, or "".
@@ -326,18 +335,19 @@ func (c *Cluster) withoutAnswers(r *Report) Found {
 	var answered []span
 	for i := range c.Members {
 		m := &c.Members[i]
-		answered = append(answered, without([]span{{0, r.To}}, m.stallPeriods(r, max(m.baselineRate()/10, usual/float64(20*len(c.Members)))))...)
+		stalls := m.stallPeriods(r, max(stalledShare*m.baselineRate(), usual/float64(20*len(c.Members))))
+		answered = append(answered, without([]span{{0, r.To}}, slices.Concat(stalls, m.blockedPeriods(r)))...)
 	}
 	stood, since, until := gaps(answered, r.To)
 	switch {
 	case stood == 0 && len(c.Members) > 1:
 		return Found{Text: c.whyNoPrimary()} // replicas may have answered
 	case stood == 0:
-		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + seconds(step)}
+		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + soak.FormatSeconds(step)}
 	case until >= r.To:
 		return Found{Text: fmt.Sprintf("the outage was still in progress when the report was created; almost no statements were answered after %s", r.at(since).UTC().Format(time.TimeOnly))}
 	}
-	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", seconds(step), r.at(since).UTC().Format(time.TimeOnly))}
+	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", soak.FormatSeconds(step), r.at(since).UTC().Format(time.TimeOnly))}
 }
 
 // estimateDataLoss estimates the RPO from the replication lag of promoted replicas.
@@ -404,7 +414,7 @@ func (c *Cluster) lagAtPromotion(r *Report, heir *Member, took RoleStep) Found {
 	}
 	before := round(change - known.to)
 	return Found{Seconds: &known.lag, Resolution: before,
-		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, seconds(known.lag), seconds(before))}
+		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, soak.FormatSeconds(known.lag), soak.FormatSeconds(before))}
 }
 
 // without subtracts the intervals in cut from those in all.

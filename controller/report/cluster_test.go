@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -14,14 +15,14 @@ import (
 func went(usual float64, from, to int, other float64, roles ...any) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour), Roles: turns(roles...)}
 	for at := -120; at < 120; at += 10 {
-		f := Figures{Rate: usual}
+		f := soak.Figures{soak.Rate: usual}
 		if at >= from && at < to {
-			f[Rate] = other
+			f[soak.Rate] = other
 		}
 		if at < 0 && len(roles) > 1 && roles[1] == Replica {
-			f[Lag] = 0.2
+			f[soak.Lag] = 0.2
 		}
-		m.Steps = append(m.Steps, Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: soak.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

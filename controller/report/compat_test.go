@@ -80,6 +80,21 @@ func TestCompatReportOfARealExperiment(t *testing.T) {
 	require.Equal(t, "pay-1", r.Targets[0].Pod)
 }
 
+func TestCompatReportsOfARealDrill(t *testing.T) {
+	var stored corev1.ConfigMapList
+	require.NoError(t, yaml.UnmarshalStrict(compat.Read(t, "testdata/release-v0.8.0", "configmaps.yaml"), &stored))
+	require.Len(t, stored.Items, 2)
+
+	d, err := ReadDrill(stored.Items[0].BinaryData)
+	require.NoError(t, err)
+	compatWhole(t, stored.Items[0].BinaryData, d)
+	require.Equal(t, "admin", d.RequestedBy)
+	require.NoError(t, d.HTML(io.Discard))
+
+	r := compatReport(t, stored.Items[1].BinaryData)
+	require.Equal(t, "orders-2", r.Targets[0].Pod)
+}
+
 func compatReport(t *testing.T, data map[string][]byte) *Report {
 	r, err := Read(data)
 	require.NoError(t, err)

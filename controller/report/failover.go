@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/soak"
 )
 
 // Failover is a change of a shard's primary after the fault started.
@@ -62,6 +64,6 @@ func (t *Target) wasDeposed(r *Report, m *Memory) bool {
 }
 
 func deposed(t *Target, _ *Report) *Finding {
-	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.changed(Rate, Connections),
+	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.changed(soak.Rate, soak.Connections),
 		"compare the recovery time (RTO) and the data loss (RPO) of its shard with your objectives"}
 }

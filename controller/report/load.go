@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func loadOf(class state.WaitClass) Figure { return Load + Figure(class) }
+func loadOf(class state.WaitClass) soak.Figure { return soak.Load + soak.Figure(class) }
 
-func loadFigures() (all []Figure) {
+func loadFigures() (all []soak.Figure) {
 	for _, class := range state.WaitClasses() {
 		all = append(all, loadOf(class))
 	}
@@ -20,17 +21,17 @@ func loadFigures() (all []Figure) {
 
 // loadChart stacks the wait classes. It has no lines if the agent did not split any time.
 func (t *Target) loadChart(a axis, lasted float64) chart {
-	totals := make([]Step, len(t.Steps))
+	totals := make([]soak.Step, len(t.Steps))
 	for i, s := range t.Steps {
-		totals[i] = Step{At: s.At, Seconds: s.Seconds, Figures: Figures{Load: 0}}
+		totals[i] = soak.Step{At: s.At, Seconds: s.Seconds, Figures: soak.Figures{soak.Load: 0}}
 		for _, f := range loadFigures() {
-			totals[i].Figures[Load] += s.Figures[f]
+			totals[i].Figures[soak.Load] += s.Figures[f]
 		}
-		a.top = max(a.top, totals[i].Figures[Load])
+		a.top = max(a.top, totals[i].Figures[soak.Load])
 	}
-	d := a.chart("Load by wait class", lasted, curve{of: Load, steps: totals})
+	d := a.chart("Load by wait class", lasted, curve{of: soak.Load, steps: totals})
 	d.Label, d.Lines = strings.Join(t.changed(loadFigures()...), "; "), nil
-	a.top = ceiling(Load, a.top)
+	a.top = ceiling(soak.Load, a.top)
 	for i, area := range (Plot{a}).Stack(t.Steps, loadFigures()) {
 		if class := state.WaitClasses()[i]; area != "" {
 			d.Lines = append(d.Lines, line{class.Label(), "area " + string(class), area})
@@ -44,20 +45,21 @@ var loadAdvice = map[state.WaitClass]string{
 	state.WaitCPU:      "find the statements that use the CPU with `kubectl mooring top`",
 	state.WaitRunQueue: "raise the CPU limit, give the instance dedicated CPU cores, or reduce the number of active connections",
 	state.WaitQueued:   "find the statements that occupy the server's threads with `kubectl mooring top`",
-	state.WaitDisk:     waits[Waiting+"io"][1],
-	state.WaitClient:   waits[Waiting+"client"][1],
+	state.WaitDisk:     waits[soak.Waiting+"io"][1],
+	state.WaitClient:   waits[soak.Waiting+"client"][1],
 	state.WaitAsleep:   "check for lock waits and synchronous replication, and for a slow log flush",
 }
 
 // explainByLoad adds to f the wait class that accounts for most of the latency increase during the
 // fault. It returns false if no class does, or if that time is unattributed.
-func (t *Target) explainByLoad(f *Finding) bool {
-	if t.Before[Rate] <= 0 || t.During[Rate] <= 0 {
+func (t *Target) explainByLoad(f *Finding, injected fault) bool {
+	figures := t.underFault()
+	if t.Before[soak.Rate] <= 0 || figures[soak.Rate] <= 0 {
 		return false
 	}
-	before, during := t.Before.Interval(), t.During.Interval()
+	before, during := t.Before.Interval(), figures.Interval()
 	added := func(class state.WaitClass) float64 {
-		return max(0, during.Waits().Of(class).Seconds()/t.During[Rate]-before.Waits().Of(class).Seconds()/t.Before[Rate])
+		return max(0, during.Waits().Of(class).Seconds()/figures[soak.Rate]-before.Waits().Of(class).Seconds()/t.Before[soak.Rate])
 	}
 	var total float64
 	for _, class := range state.WaitClasses() {
@@ -74,21 +76,24 @@ func (t *Target) explainByLoad(f *Finding) bool {
 	f.Evidence = append(f.Evidence, evidence)
 	// Prefer a more specific cause. Sessions also sleep or queue while they wait for a task that lacks a
 	// resource, and run-queue time includes throttling.
-	grew := func(w Figure) bool { return t.During[Waiting+w] > t.Before[Waiting+w]+0.05 }
+	grew := func(w soak.Figure) bool { return figures[soak.Waiting+w] > t.Before[soak.Waiting+w]+0.05 }
 	throttled := during.Throttled() && during.ThrottledTime > before.ThrottledTime
 	advice, known := loadAdvice[class]
 	if !known || grew("memory") || class == state.WaitRunQueue && throttled ||
 		(class == state.WaitAsleep || class == state.WaitQueued) && (throttled || grew("fsync") || grew("io")) {
 		return false
 	}
+	if injected.causesClass(class) {
+		advice = ownFaultAdvice
+	}
 	f.Title, f.Next = f.Title+": "+class.Label(), advice
 	return true
 }
 
 func statementsAbandoned(t *Target, _ *Report) *Finding {
-	if max(t.During[Abandoned], t.After[Abandoned]) <= 1.5*t.Before[Abandoned] {
+	if max(t.underFault()[soak.Abandoned], t.After[soak.Abandoned]) <= 1.5*t.Before[soak.Abandoned] {
 		return nil
 	}
-	return &Finding{warning, "Clients gave up on statements", t.changed(Abandoned),
+	return &Finding{warning, "Clients gave up on statements", t.changed(soak.Abandoned),
 		"set a statement timeout on the server below that of the clients, and check that a retry cannot repeat a write"}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -14,13 +15,13 @@ import (
 func broken(spans ...span) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for at := -600.0; at < 140; at += 10 {
-		f := Figures{Rate: 800, P99: 0.009}
+		f := soak.Figures{soak.Rate: 800, soak.P99: 0.009}
 		for _, s := range spans {
 			if at >= s.from && at < s.to {
-				f[P99] = 0.2
+				f[soak.P99] = 0.2
 			}
 		}
-		m.Steps = append(m.Steps, Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: soak.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

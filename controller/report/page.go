@@ -12,6 +12,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -83,7 +84,7 @@ var outcomes = map[string]string{
 func (r *Report) summary() g.Node {
 	var lasted g.Node
 	if !r.Began.IsZero() {
-		lasted = pair("Duration", g.Textf("%s from ", seconds(r.Lasted)), moment(r.Began, time.RFC3339), g.Textf(", %d hits", r.Hits))
+		lasted = pair("Duration", g.Textf("%s from ", soak.FormatSeconds(r.Lasted)), moment(r.Began, time.RFC3339), g.Textf(", %d hits", r.Hits))
 	}
 	var template g.Node
 	if r.Scenario != nil && r.Scenario.Template != "" {
@@ -100,7 +101,7 @@ func (r *Report) summary() g.Node {
 		approved,
 		template,
 		pair("Fault", g.Text(r.Plan.Fault)),
-		pair("Planned", g.Textf("%s on %s, policy %s", seconds(r.Plan.Seconds), r.Plan.Target, r.Plan.Policy)),
+		pair("Planned", g.Textf("%s on %s, policy %s", soak.FormatSeconds(r.Plan.Seconds), r.Plan.Target, r.Plan.Policy)),
 		lasted,
 		g.If(r.CutShort != "", pair("Cut short", g.Text(r.CutShort))),
 		pair("Failure handling", g.Textf("On control loss: %s. On agent restart: %s. On container restart: %s.", r.Plan.OnControlLoss, r.Plan.OnAgentRestart, r.Plan.OnContainerRestart)),
@@ -209,8 +210,8 @@ func (r *Report) section(t Target) g.Node {
 // figures compares the averages before, during and after the fault.
 func (t *Target) figures() g.Node {
 	var rows g.Group
-	for _, f := range slices.Concat([]Figure{Rate, P50, P99, Errors, Abandoned}, loadFigures(),
-		[]Figure{DiskReads, RoundTrip, Retransmissions, Resets, FailedConnects, Lag, Connections, CPU, MemoryInUse}) {
+	for _, f := range slices.Concat([]soak.Figure{soak.Rate, soak.P50, soak.P99, soak.Errors, soak.Abandoned}, loadFigures(),
+		[]soak.Figure{soak.DiskReads, soak.RoundTrip, soak.Retransmissions, soak.Resets, soak.FailedConnects, soak.Lag, soak.Connections, soak.CPU, soak.MemoryInUse}) {
 		_, b := t.Before.Least(f)
 		_, d := t.During.Least(f)
 		_, a := t.After.Least(f)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/html"
 	"pgregory.net/rapid"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -76,7 +77,7 @@ func TestNoTextBreaksOutOfThePage(t *testing.T) {
 		m := slowed(1)
 		m.Roles = turns(-900, Primary, 10, Replica)
 		m.Steps[14].Codes = map[string]uint64{text(): 99}
-		m.Findings = []Finding{{Severity: text(), Title: text(), Evidence: []string{text()}, Next: text()}}
+		m.Findings = []Diagnosed{{Finding: Finding{Severity: text(), Title: text(), Evidence: []string{text()}, Next: text()}}}
 		r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 		elements, _ := outline(t, pageOf(t, r))
 		for what := range elements {
@@ -93,7 +94,7 @@ func TestThePageSaysWhoAskedAndWhoApproved(t *testing.T) {
 func TestTwoRunsAreInOneChart(t *testing.T) {
 	once, again := sample(), sample()
 	again.Lasted, again.To = 120, again.To+60
-	again.Targets[0].During[P99] *= 2
+	again.Targets[0].During[soak.P99] *= 2
 	var b strings.Builder
 	require.NoError(t, Beside("monday", "<b>tuesday", once, again).Render(&b))
 	_, texts := outline(t, b.String())
@@ -132,14 +133,14 @@ func TestAnyFiguresCanBeDrawn(t *testing.T) {
 		m.Begin = noon.Add(-time.Hour)
 		value := rapid.OneOf(rapid.Float64(), rapid.Just(math.Inf(1)), rapid.Just(math.NaN()), rapid.Just(0.0))
 		for range rapid.IntRange(0, 20).Draw(t, "steps") {
-			s := Step{Seconds: rapid.Float64Range(0, 1e5).Draw(t, "length"), Figures: Figures{}}
-			for _, f := range []Figure{Rate, P50, P99, Errors, Lag, CPU, MemoryInUse} {
+			s := soak.Step{Seconds: rapid.Float64Range(0, 1e5).Draw(t, "length"), Figures: soak.Figures{}}
+			for _, f := range []soak.Figure{soak.Rate, soak.P50, soak.P99, soak.Errors, soak.Lag, soak.CPU, soak.MemoryInUse} {
 				if rapid.Bool().Draw(t, "known") {
 					s.Figures[f] = value.Draw(t, string(f))
 				}
 			}
 			start := noon.Add(time.Duration(rapid.IntRange(-1e5, 1e5).Draw(t, "start")) * time.Second)
-			m.Steps = append(m.Steps, Measured{Start: start, Step: s})
+			m.Steps = append(m.Steps, soak.Measured{Start: start, Step: s})
 		}
 		for range rapid.IntRange(0, 5).Draw(t, "roles") {
 			at := func(name string) time.Time { return noon.Add(time.Duration(rapid.Int64().Draw(t, name))) }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -128,11 +129,11 @@ type Target struct {
 	Changes   []string `json:"changes,omitempty"`
 	Residue   []string `json:"residue,omitempty"`
 	Message   string   `json:"message,omitempty"`
-	// Before, During and After are averages over time.
-	Before   Figures  `json:"before,omitempty"`
-	During   Figures  `json:"during,omitempty"`
-	After    Figures  `json:"after,omitempty"`
-	Recovery Recovery `json:"recovery"`
+	// Before, During and After are averages over time. During has only the steps that lie within the fault.
+	Before   soak.Figures `json:"before,omitempty"`
+	During   soak.Figures `json:"during,omitempty"`
+	After    soak.Figures `json:"after,omitempty"`
+	Recovery Recovery     `json:"recovery"`
 	// Server and Clients are the impacts on the instance and on its own clients. Older reports lack them.
 	Server        Impact `json:"server,omitempty"`
 	Clients       Impact `json:"clients,omitempty"`
@@ -141,9 +142,12 @@ type Target struct {
 	// visible.
 	ErrorsUnknown string `json:"errorsUnknown,omitempty"`
 	// NotBack is evidence, other than the metrics, that the instance had not recovered.
-	NotBack  string    `json:"notBack,omitempty"`
-	Findings []Finding `json:"findings,omitempty"`
-	Steps    []Step    `json:"steps,omitempty"`
+	NotBack  string      `json:"notBack,omitempty"`
+	Findings []Finding   `json:"findings,omitempty"`
+	Steps    []soak.Step `json:"steps,omitempty"`
+
+	// around has the averages of the steps that overlap a fault which is too short to contain one.
+	around soak.Figures
 }
 
 // Finding is a likely cause or a piece of advice, with its evidence.
@@ -159,7 +163,7 @@ type Finding struct {
 type Memory struct {
 	// Begin is the start of the history.
 	Begin time.Time
-	Steps []Measured
+	Steps []soak.Measured
 	// Roles is sorted by time. It is empty without results from an active probe.
 	Roles []Turn
 	// Probed is set if the instance has an active probe. ProbeFailure is the probe's error, if it is
@@ -169,7 +173,7 @@ type Memory struct {
 	// InGroup is set if the server belongs to a replication group, in which several primaries hold the same data.
 	InGroup bool
 	// Findings are the results of the agent's own diagnosis.
-	Findings []Finding
+	Findings []Diagnosed
 	// Missing explains why the history is unavailable.
 	Missing string
 	// moved is true if a pod on another node replaced the instance.
@@ -235,7 +239,7 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	for _, o := range others {
 		steps := r.steps(o.Memory)
 		r.impacts = append(r.impacts, r.observe(o.Pod, steps).ofBystander())
-		r.addMember(r.newMember(o, slices.DeleteFunc(steps, func(s Step) bool { return s.End() <= r.From })))
+		r.addMember(r.newMember(o, slices.DeleteFunc(steps, func(s soak.Step) bool { return s.End() <= r.From })))
 	}
 	r.estimateRecovery()
 	if n := len(r.Targets); n > maxCurves {
@@ -273,22 +277,21 @@ func (r *Report) evaluateTarget(t *Target, m Memory) {
 	t.Steps = r.steps(m)
 	t.measure(r, &m)
 	r.judgeClients(t)
-	t.Steps = slices.DeleteFunc(t.Steps, func(s Step) bool { return s.End() <= r.From })
+	t.Steps = slices.DeleteFunc(t.Steps, func(s soak.Step) bool { return s.End() <= r.From })
 	t.judge(r, &m)
-	for _, f := range m.Findings[:min(maxLines, len(m.Findings))] {
-		t.Findings = append(t.Findings, Finding{Severity: f.Severity, Title: clip(f.Title), Evidence: clipped(f.Evidence), Next: clip(f.Next)})
-	}
+	t.addDiagnosed(r, m.Findings)
+	t.around = nil
 }
 
 // steps returns the steps of a history, with times relative to the start of the fault.
-func (r *Report) steps(m Memory) []Step {
-	var out []Step
+func (r *Report) steps(m Memory) []soak.Step {
+	var out []soak.Step
 	for _, s := range m.Steps {
 		s.At = round(s.Start.Sub(r.Began).Seconds())
-		maps.DeleteFunc(s.Figures, func(_ Figure, v float64) bool { return !(v >= 0 && v < maxValue) })
+		maps.DeleteFunc(s.Figures, func(_ soak.Figure, v float64) bool { return !(v >= 0 && v < maxValue) })
 		out = append(out, s.Step)
 	}
-	slices.SortStableFunc(out, func(a, b Step) int { return int(a.At - b.At) })
+	slices.SortStableFunc(out, func(a, b soak.Step) int { return int(a.At - b.At) })
 	if out = withAbsence(out); m.moved {
 		return out
 	}

@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -61,16 +62,16 @@ func slowed(more int) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for i := -12; i < 12; i++ {
 		wave := float64((i*i+40)%7) / 100
-		s := Step{Seconds: 10, Figures: Figures{
-			Rate: 800 * (1 + wave), P50: 0.0012, P99: 0.0091 * (1 + wave), Errors: 0, Lag: 0.2, CPU: 0.8 + wave, MemoryInUse: 3.1e9 * (1 + wave/5), Connections: 40,
-			Waiting + "client": 0.01, Waiting + "io": 0.1,
+		s := soak.Step{Seconds: 10, Figures: soak.Figures{
+			soak.Rate: 800 * (1 + wave), soak.P50: 0.0012, soak.P99: 0.0091 * (1 + wave), soak.Errors: 0, soak.Lag: 0.2, soak.CPU: 0.8 + wave, soak.MemoryInUse: 3.1e9 * (1 + wave/5), soak.Connections: 40,
+			soak.Waiting + "client": 0.01, soak.Waiting + "io": 0.1,
 		}}
 		if i >= 0 && i < 6+more {
 			f := s.Figures
-			f[Rate], f[P50], f[P99], f[Errors], f[Lag], f[CPU], f[Waiting+"client"] = 210*(1+wave), 0.051, 0.118*(1+wave), 2.5+wave*10, 3.5+float64(i)/2, 0.3, 1.7
+			f[soak.Rate], f[soak.P50], f[soak.P99], f[soak.Errors], f[soak.Lag], f[soak.CPU], f[soak.Waiting+"client"] = 210*(1+wave), 0.051, 0.118*(1+wave), 2.5+wave*10, 3.5+float64(i)/2, 0.3, 1.7
 			s.Codes = map[string]uint64{"57014": 25}
 		}
-		m.Steps = append(m.Steps, Measured{Start: noon.Add(time.Duration(i)*10*time.Second + 3*time.Second), Step: s})
+		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(i)*10*time.Second + 3*time.Second), Step: s})
 	}
 	return m
 }
@@ -94,7 +95,7 @@ func sample() *Report {
 		}
 		m := slowed(2)
 		m.Roles = turns(-3000, Replica, 23, Primary)
-		m.Findings = []Finding{{Severity: notice, Title: "Digest 0123456789abcdef is new", Evidence: []string{"SELECT * FROM orders WHERE id = ?"}, Next: "see who sends it"}}
+		m.Findings = []Diagnosed{{Finding: Finding{Severity: notice, Title: "Digest 0123456789abcdef is new", Evidence: []string{"SELECT * FROM orders WHERE id = ?"}, Next: "see who sends it"}}}
 		return m
 	}, Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders", Memory: Memory{Begin: noon.Add(-time.Hour), Roles: turns(-3000, Primary, 6, Silent, 71, Replica)}})
 }
@@ -169,7 +170,7 @@ func TestOversizedTargetLosesItsCharts(t *testing.T) {
 		for range 30 {
 			codes[fmt.Sprintf("%x", noise.Uint64())] = noise.Uint64()
 		}
-		m.Steps = append(m.Steps, Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: Step{Seconds: 1, Codes: codes}})
+		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: soak.Step{Seconds: 1, Codes: codes}})
 	}
 	_, data, err := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m }).Pack()
 	require.NoError(t, err)

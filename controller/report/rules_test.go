@@ -8,12 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // of is the report on one target that behaved as change says from noon on, for the
 // 60 s of the fault and so many steps more.
-func of(more int, change func(*Step), edit ...func(*v1alpha1.ChaosExperiment)) *Report {
+func of(more int, change func(*soak.Step), edit ...func(*v1alpha1.ChaosExperiment)) *Report {
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
 	for _, f := range edit {
@@ -22,11 +23,11 @@ func of(more int, change func(*Step), edit ...func(*v1alpha1.ChaosExperiment)) *
 	return New(e, noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory {
 		m := Memory{Begin: noon.Add(-time.Hour)}
 		for i := -12; i < 12; i++ {
-			s := Step{Seconds: 10, Figures: Figures{Rate: 100, P50: 0.001, P99: 0.01, Errors: 0, Lag: 0, Connections: 20, Waiting + "io": 0.1, RoundTrip: 0.001}}
+			s := soak.Step{Seconds: 10, Figures: soak.Figures{soak.Rate: 100, soak.P50: 0.001, soak.P99: 0.01, soak.Errors: 0, soak.Lag: 0, soak.Connections: 20, soak.Waiting + "io": 0.1, soak.RoundTrip: 0.001}}
 			if i >= 0 && i < 6+more {
 				change(&s)
 			}
-			m.Steps = append(m.Steps, Measured{Start: noon.Add(time.Duration(i) * 10 * time.Second), Step: s})
+			m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(i) * 10 * time.Second), Step: s})
 		}
 		return m
 	})
@@ -43,26 +44,26 @@ func titles(r *Report) string {
 func TestRules(t *testing.T) {
 	tests := map[string]struct {
 		more    int
-		change  func(*Step)
+		change  func(*soak.Step)
 		edit    func(*v1alpha1.ChaosExperiment)
 		outcome string
 		says    string
 	}{
-		"nothing felt":      {0, func(*Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
-		"no statement":      {0, func(s *Step) { s.Figures[Rate] = 0; delete(s.Figures, P99) }, nil, "recovered", "Clients waited or switched to another instance"},
-		"errors":            {0, func(s *Step) { s.Figures[Errors] = 5 }, nil, "recovered", "Statements failed"},
-		"slow for the disk": {0, func(s *Step) { s.Figures[P99], s.Figures[Waiting+"io"] = 0.5, 0.9 }, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
-		"slow for nothing":  {0, func(s *Step) { s.Figures[P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
-		"lag":               {0, func(s *Step) { s.Figures[Lag] = 9 }, nil, "recovered", "Replication lag increased"},
-		"connections":       {0, func(s *Step) { s.Figures[Connections] = 90 }, nil, "undisturbed", "Clients opened more connections; Clients of this instance were not affected"},
-		"restart":           {0, func(s *Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
-		"killed for memory": {0, func(s *Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out"},
-		"slowly back":       {3, func(s *Step) { s.Figures[Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow"},
-		"not back":          {6, func(s *Step) { s.Figures[Errors] = 5 }, nil, "notRecovered", "The instance had not recovered when the report was created; Statements failed"},
-		"no hits":           {0, func(*Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown", "The fault had no hits"},
-		"no hits, not back": {6, func(s *Step) { s.Figures[Errors] = 5 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
+		"nothing felt":      {0, func(*soak.Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
+		"no statement":      {0, func(s *soak.Step) { s.Figures[soak.Rate] = 0; delete(s.Figures, soak.P99) }, nil, "recovered", "Clients waited or switched to another instance"},
+		"errors":            {0, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, nil, "recovered", "Statements failed"},
+		"slow for the disk": {0, func(s *soak.Step) { s.Figures[soak.P99], s.Figures[soak.Waiting+"io"] = 0.5, 0.9 }, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
+		"slow for nothing":  {0, func(s *soak.Step) { s.Figures[soak.P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
+		"lag":               {0, func(s *soak.Step) { s.Figures[soak.Lag] = 9 }, nil, "recovered", "Replication lag increased"},
+		"connections":       {0, func(s *soak.Step) { s.Figures[soak.Connections] = 90 }, nil, "undisturbed", "Clients opened more connections; Clients of this instance were not affected"},
+		"restart":           {0, func(s *soak.Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
+		"killed for memory": {0, func(s *soak.Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out"},
+		"slowly back":       {3, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow"},
+		"not back":          {6, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, nil, "notRecovered", "The instance had not recovered when the report was created; Statements failed"},
+		"no hits":           {0, func(*soak.Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown", "The fault had no hits"},
+		"no hits, not back": {6, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
 			"The instance had not recovered when the report was created; Statements failed; The fault had no hits"},
-		"left behind": {0, func(*Step) {}, func(e *v1alpha1.ChaosExperiment) {
+		"left behind": {0, func(*soak.Step) {}, func(e *v1alpha1.ChaosExperiment) {
 			e.Status.Phase, e.Status.Targets[0].Residue = v1alpha1.ExperimentFailed, []string{"cpu.max is 1 and was 2"}
 		}, "failed", "The fault was not fully rolled back; Clients of this instance were not affected"},
 	}
@@ -98,7 +99,7 @@ func TestFaultWithoutHitsIsInconclusive(t *testing.T) {
 }
 
 func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
-	r := of(0, func(s *Step) { s.Figures[Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
+	r := of(0, func(s *soak.Step) { s.Figures[soak.Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
 	require.Equal(t, "recovered", r.Verdict.Outcome)
 	require.Contains(t, r.Verdict.Text, "The fault ended when the container of orders-1 exited, so later measurements were taken without the fault.")
 	require.Contains(t, titles(r), "The server restarted")
@@ -107,7 +108,7 @@ func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
 }
 
 func TestRecoveryIsTheEndOfTheLastStepThatWasNotNormal(t *testing.T) {
-	slow := func(s *Step) { s.Figures[P99] = 1 }
+	slow := func(s *soak.Step) { s.Figures[soak.P99] = 1 }
 	require.Equal(t, Recovery{Recovered, 0}, of(0, slow).Targets[0].Recovery)
 	require.Equal(t, Recovery{Recovered, 30}, of(3, slow).Targets[0].Recovery)
 	require.Equal(t, Recovery{NotYet, 60}, of(6, slow).Targets[0].Recovery)
@@ -124,7 +125,7 @@ func TestAnInstanceThatWasAwayWasNotUndisturbed(t *testing.T) {
 		m := Memory{Begin: all.Begin, Steps: append(all.Steps[:12:12], after...)}
 		for _, s := range m.Steps {
 			if !measured {
-				delete(s.Figures, Rate)
+				delete(s.Figures, soak.Rate)
 			}
 		}
 		r := New(experiment(), noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
@@ -133,7 +134,7 @@ func TestAnInstanceThatWasAwayWasNotUndisturbed(t *testing.T) {
 		require.Contains(t, titles(r), "The server restarted")
 		if measured {
 			require.Contains(t, titles(r), "Clients waited or switched to another instance")
-			require.Less(t, r.Targets[0].During[Rate], r.Targets[0].Before[Rate]/5)
+			require.Less(t, r.Targets[0].During[soak.Rate], r.Targets[0].Before[soak.Rate]/5)
 		}
 		require.Len(t, r.Targets[0].Steps, 19)
 	}
@@ -148,9 +149,9 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 		m := went(100, 0, 60, 0, roles...)
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
-			f[P99], f[Errors] = 0.01, 0
+			f[soak.P99], f[soak.Errors] = 0.01, 0
 			if !m.Steps[i].Start.Before(noon.Add(time.Minute)) {
-				f[Rate], f[P99] = 5, 2
+				f[soak.Rate], f[soak.P99] = 5, 2
 			}
 		}
 		return m
@@ -158,9 +159,9 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 	quiet := frozen()
 	failing := frozen(-900, Primary, 8, Silent, 66, Replica)
 	for i := range quiet.Steps {
-		quiet.Steps[i].Figures[P99] = 0.01
+		quiet.Steps[i].Figures[soak.P99] = 0.01
 		if i >= 12 {
-			failing.Steps[i].Figures[Errors] = 50
+			failing.Steps[i].Figures[soak.Errors] = 50
 		}
 	}
 	heir := Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders"}
@@ -192,28 +193,28 @@ func TestRecoveryIsIndependentOfClientLoad(t *testing.T) {
 	for name, c := range map[string]struct {
 		roles []any
 		// change is what each of the six steps after the fault was like.
-		change  func(step int, f Figures)
+		change  func(step int, f soak.Figures)
 		outcome string
 		says    string
 	}{
-		"they ask for less":               {nil, func(_ int, f Figures) { f[Rate] = 40 }, "recovered", "The statement rate after the fault was 40 % of the baseline"},
-		"health checks are left":          {nil, func(_ int, f Figures) { f[Rate], f[P99] = 0.2, 0.05 }, "recovered", "0.2 %"},
-		"all went away":                   {nil, func(_ int, f Figures) { f[Rate], f[Connections] = 0, 0 }, "recovered", "was 0 % of the baseline"},
-		"they wait for each answer":       {nil, func(_ int, f Figures) { f[Rate], f[P99] = 1, 10 }, "notRecovered", "had not recovered"},
-		"none gets an answer":             {nil, func(_ int, f Figures) { f[Rate] = 0; delete(f, P99) }, "notRecovered", "had not recovered"},
-		"none asks, and a probe answers":  {replica, func(_ int, f Figures) { f[Rate] = 0; delete(f, P99) }, "recovered", "was 0 % of the baseline"},
-		"no probe is answered":            {[]any{-900, Replica, 8, Silent}, func(int, Figures) {}, "notRecovered", "had not recovered"},
-		"a probe was not answered once":   {[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, Figures) {}, "recovered", ""},
-		"they ask for more, and as often": {nil, func(_ int, f Figures) { f[Rate], f[Errors] = 400, 4 }, "recovered", ""},
-		"more of it fails":                {nil, func(_ int, f Figures) { f[Errors] = 4 }, "notRecovered", "had not recovered"},
-		"ten slow seconds in the end": {nil, func(step int, f Figures) {
+		"they ask for less":               {nil, func(_ int, f soak.Figures) { f[soak.Rate] = 40 }, "recovered", "The statement rate after the fault was 40 % of the baseline"},
+		"health checks are left":          {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.P99] = 0.2, 0.05 }, "recovered", "0.2 %"},
+		"all went away":                   {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.Connections] = 0, 0 }, "recovered", "was 0 % of the baseline"},
+		"they wait for each answer":       {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.P99] = 1, 10 }, "notRecovered", "had not recovered"},
+		"none gets an answer":             {nil, func(_ int, f soak.Figures) { f[soak.Rate] = 0; delete(f, soak.P99) }, "notRecovered", "had not recovered"},
+		"none asks, and a probe answers":  {replica, func(_ int, f soak.Figures) { f[soak.Rate] = 0; delete(f, soak.P99) }, "recovered", "was 0 % of the baseline"},
+		"no probe is answered":            {[]any{-900, Replica, 8, Silent}, func(int, soak.Figures) {}, "notRecovered", "had not recovered"},
+		"a probe was not answered once":   {[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, soak.Figures) {}, "recovered", ""},
+		"they ask for more, and as often": {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.Errors] = 400, 4 }, "recovered", ""},
+		"more of it fails":                {nil, func(_ int, f soak.Figures) { f[soak.Errors] = 4 }, "notRecovered", "had not recovered"},
+		"ten slow seconds in the end": {nil, func(step int, f soak.Figures) {
 			if step == 5 {
-				f[P99] = 1
+				f[soak.P99] = 1
 			}
 		}, "recovered", ""},
-		"twenty slow seconds in the end": {nil, func(step int, f Figures) {
+		"twenty slow seconds in the end": {nil, func(step int, f soak.Figures) {
 			if step >= 4 {
-				f[P99] = 1
+				f[soak.P99] = 1
 			}
 		}, "notRecovered", "had not recovered"},
 	} {
@@ -221,7 +222,7 @@ func TestRecoveryIsIndependentOfClientLoad(t *testing.T) {
 			m := went(100, 0, 60, 0, c.roles...)
 			for i := range m.Steps {
 				f := m.Steps[i].Figures
-				f[P99], f[Errors], f[Connections] = 0.01, 1, 20
+				f[soak.P99], f[soak.Errors], f[soak.Connections] = 0.01, 1, 20
 				if i >= 18 {
 					c.change(i-18, f)
 				}
@@ -242,11 +243,11 @@ func TestAnInstanceHasAWholeMinuteToBeBack(t *testing.T) {
 				m := Memory{Begin: noon.Add(-time.Hour)}
 				// What is complete when the report is made, a minute of fault and some after noon.
 				for at := offset - 120; at+long <= 60+Watched.Seconds(); at += long {
-					f := Figures{Rate: 100, P99: 0.01, Errors: 0}
+					f := soak.Figures{soak.Rate: 100, soak.P99: 0.01, soak.Errors: 0}
 					if at+long > 0 && at < 60+back {
-						f[Errors] = 50
+						f[soak.Errors] = 50
 					}
-					m.Steps = append(m.Steps, Measured{Start: noon.Add(time.Duration(at * float64(time.Second))), Step: Step{Seconds: long, Figures: f}})
+					m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(at * float64(time.Second))), Step: soak.Step{Seconds: long, Figures: f}})
 				}
 				r := New(e, noon.Add(time.Minute+Watched), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 				require.Equal(t, outcome, r.Verdict.Outcome, "back after %v s, steps of %v s that begin at %v", back, long, offset)
@@ -262,8 +263,8 @@ func TestPromotedReplicaIsNotComparedWithItsBaseline(t *testing.T) {
 		m := went(10, 30, 120, 100, roles...)
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
-			if f[P99] = 0.01; f[Rate] == 100 {
-				f[P99] = 0.05 // it has writes now
+			if f[soak.P99] = 0.01; f[soak.Rate] == 100 {
+				f[soak.P99] = 0.05 // it has writes now
 			}
 		}
 		r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
@@ -291,7 +292,7 @@ func TestAnInstanceThatNeverCameBackDidNotRecover(t *testing.T) {
 	gone := slowed(0)
 	gone.Steps = gone.Steps[:12:12]
 	for i := range gone.Steps {
-		gone.Steps[i].Figures = Figures{CPU: 1} // that it is gone is seen without statements
+		gone.Steps[i].Figures = soak.Figures{soak.CPU: 1} // that it is gone is seen without statements
 	}
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
@@ -373,9 +374,9 @@ func TestWindow(t *testing.T) {
 }
 
 func TestTableSetsRunsSideBySide(t *testing.T) {
-	slow := of(3, func(s *Step) { s.Figures[P99], s.Figures[Rate] = 0.1, 25 })
+	slow := of(3, func(s *soak.Step) { s.Figures[soak.P99], s.Figures[soak.Rate] = 0.1, 25 })
 	var text []string
-	for _, line := range Table(slow, of(0, func(*Step) {})) {
+	for _, line := range Table(slow, of(0, func(*soak.Step) {})) {
 		text = append(text, strings.Join(line, " | "))
 	}
 	require.Contains(t, text, "p99 latency | 10 ms → 100 ms (×10) | 10 ms → 10 ms (×1)")

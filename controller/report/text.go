@@ -3,42 +3,43 @@ package report
 import (
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // figureTitle returns the display name of a metric.
-func figureTitle(f Figure) string {
+func figureTitle(f soak.Figure) string {
 	switch f {
-	case Rate:
+	case soak.Rate:
 		return "statements per second"
-	case P50:
+	case soak.P50:
 		return "median latency"
-	case P99:
+	case soak.P99:
 		return "p99 latency"
-	case Errors:
+	case soak.Errors:
 		return "errors per second"
-	case Lag:
+	case soak.Lag:
 		return "replication lag"
-	case CPU:
+	case soak.CPU:
 		return "CPU usage (cores)"
-	case MemoryInUse:
+	case soak.MemoryInUse:
 		return "memory usage"
-	case Connections:
+	case soak.Connections:
 		return "connections"
-	case RoundTrip:
+	case soak.RoundTrip:
 		return "client round-trip time"
-	case Retransmissions:
+	case soak.Retransmissions:
 		return "retransmissions per second"
-	case Resets:
+	case soak.Resets:
 		return "resets per second"
-	case FailedConnects:
+	case soak.FailedConnects:
 		return "failed connects per second"
-	case DiskReads:
+	case soak.DiskReads:
 		return "disk reads of statements per second"
-	case Abandoned:
+	case soak.Abandoned:
 		return "abandoned statements per second"
 	}
-	if class, ok := strings.CutPrefix(string(f), string(Load)); ok {
+	if class, ok := strings.CutPrefix(string(f), string(soak.Load)); ok {
 		return "active statements: " + state.WaitClass(class).Label()
 	}
 	return string(f)
@@ -66,11 +67,11 @@ func recoveryText(r Recovery) string {
 		if r.Seconds == 0 {
 			return "as soon as the fault ended"
 		}
-		return "within " + seconds(r.Seconds) + " after the fault ended"
+		return "within " + soak.FormatSeconds(r.Seconds) + " after the fault ended"
 	case Undisturbed:
 		return "not needed, the server was not affected"
 	case NotYet:
-		return "not within " + seconds(r.Seconds) + " after the fault ended"
+		return "not within " + soak.FormatSeconds(r.Seconds) + " after the fault ended"
 	}
 	return "unknown"
 }

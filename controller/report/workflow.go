@@ -13,6 +13,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -204,7 +205,7 @@ func between(began, ended time.Time) string {
 	if began.IsZero() || ended.Before(began) {
 		return ""
 	}
-	return seconds(ended.Sub(began).Round(time.Second).Seconds())
+	return soak.FormatSeconds(ended.Sub(began).Round(time.Second).Seconds())
 }
 
 func (s DrillStep) row() g.Node {

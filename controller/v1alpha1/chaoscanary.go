@@ -24,11 +24,11 @@ type Canary struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[^\x00-\x1f\x7f]*$`
 	Database string `json:"database,omitempty"`
-	// tls specifies whether the login uses TLS. Require accepts any certificate. VerifyCA verifies the server's
-	// certificate against ca.crt in the Secret.
+	// tls specifies whether the login uses TLS. Prefer uses it if the server offers it. Prefer and Require accept any
+	// certificate. VerifyCA verifies the server's certificate against ca.crt in the Secret.
 	// +optional
-	// +kubebuilder:validation:Enum=Disable;Require;VerifyCA
-	// +kubebuilder:default=Disable
+	// +kubebuilder:validation:Enum=Disable;Prefer;Require;VerifyCA
+	// +kubebuilder:default=Prefer
 	TLS ProbeTLSMode `json:"tls,omitempty"`
 	// sentinelMaster is the name of the master in Redis Sentinel. If it is set, service leads to the Sentinels, and
 	// the canary asks them for the primary.

@@ -18,7 +18,8 @@ const (
 	RecoveryVerified = "RecoveryVerified"
 	// SteadyState is true while no guard is violated. Only experiments with guards have it.
 	SteadyState = "SteadyState"
-	// WithinBlastRadius is false if the controller stopped the fault because another member or its node failed.
+	// WithinBlastRadius is false if the controller stopped the fault because another member or its node failed, or
+	// because maintenance started.
 	WithinBlastRadius = "WithinBlastRadius"
 	// CutShort is true if the fault ended before its deadline on a target, and unknown if it may have. Other
 	// experiments do not have it. Unless the reason is ContainerExited, the experiment does not pass.
@@ -75,6 +76,7 @@ type ChaosExperiment struct {
 	// spec describes the fault, its targets and its duration.
 	// +required
 	// +kubebuilder:validation:XValidation:rule="self.target == oldSelf.target && self.fault == oldSelf.fault && self.duration == oldSelf.duration && self.onControlLoss == oldSelf.onControlLoss && self.onAgentRestart == oldSelf.onAgentRestart && self.onContainerRestart == oldSelf.onContainerRestart && has(self.guards) == has(oldSelf.guards) && (!has(self.guards) || self.guards == oldSelf.guards) && has(self.metrics) == has(oldSelf.metrics) && (!has(self.metrics) || self.metrics == oldSelf.metrics) && has(self.canary) == has(oldSelf.canary) && (!has(self.canary) || self.canary == oldSelf.canary) && has(self.scenario) == has(oldSelf.scenario) && (!has(self.scenario) || self.scenario == oldSelf.scenario) && has(self.startingDeadline) == has(oldSelf.startingDeadline) && (!has(self.startingDeadline) || self.startingDeadline == oldSelf.startingDeadline) && has(self.startAt) == has(oldSelf.startAt) && (!has(self.startAt) || self.startAt == oldSelf.startAt) && (has(self.allowWiderOutage) && self.allowWiderOutage) == (has(oldSelf.allowWiderOutage) && oldSelf.allowWiderOutage) && (has(self.dryRun) && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)",message="the spec cannot be changed, except for abort, suspend and priority; delete the experiment and create another"
+	// +kubebuilder:validation:XValidation:rule="has(self.acceptRisks) == has(oldSelf.acceptRisks) && (!has(self.acceptRisks) || self.acceptRisks == oldSelf.acceptRisks)",message="acceptRisks cannot be changed; delete the experiment and create another"
 	// +kubebuilder:validation:XValidation:rule="!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) && self.abort)",message="abort cannot be unset"
 	Spec ChaosExperimentSpec `json:"spec"`
 	// status is the observed state of the experiment.
@@ -130,6 +132,14 @@ type ChaosExperimentSpec struct {
 	// availability limit is still checked before the fault starts.
 	// +optional
 	AllowWiderOutage bool `json:"allowWiderOutage,omitempty"`
+	// acceptRisks lets the fault run despite these risks. UnconfirmedCopy: it removes a primary, and no other member is
+	// confirmed to have the data. BlockedCommits: it removes a member that the primary's commits may need.
+	// Maintenance: a rollout, a drain or a backup is in progress, or starts later. LivenessRestart: a liveness probe
+	// restarts a server whose data may not survive.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=5
+	AcceptRisks []Risk `json:"acceptRisks,omitempty"`
 	// scenario documents the purpose of the experiment and its emergency steps. It appears in the report and does
 	// not affect the fault.
 	// +optional

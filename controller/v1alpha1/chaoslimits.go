@@ -31,9 +31,10 @@ type SchedulingDelay struct {
 
 // ClockSkew shifts the wall clock of one server, and shifts it back when the fault ends.
 type ClockSkew struct {
-	// accept must be Damage. Timestamps that the server stores remain incorrect, and keys that expire early are
-	// lost. Timers that are pending when the clock shifts back fire late by the offset.
-	Accept AcceptedDamage `json:"accept"`
+	// accept must be Damage in an experiment. Timestamps that the server stores remain incorrect, and keys that
+	// expire early are lost. Timers that are pending when the clock shifts back fire late by the offset.
+	// +optional
+	Accept AcceptedDamage `json:"accept,omitempty"`
 	// offset is how far the clock moves forward, such as 5m, or backward, such as -30s.
 	// +required
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1ms') && duration(self) <= duration('1h') || duration(self) <= duration('-1ms') && duration(self) >= duration('-1h')",message="must be from 1ms to 1h, or from -1ms to -1h"
@@ -153,7 +154,7 @@ type ContainerKill struct {
 	Accept AcceptedDamage `json:"accept,omitempty"`
 }
 
-// NodeFault is a fault that affects a whole node. Only nodeRestart has parameters.
+// NodeFault is a fault that affects a whole node.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.sync) || self.sync || has(self.accept)",message="sync: false loses the unflushed writes of every pod on the node: set accept: Damage to confirm"
 type NodeFault struct {
@@ -161,7 +162,8 @@ type NodeFault struct {
 	// pod on it loses its unflushed writes. The node's agent must allow node-restart-no-sync. Defaults to true.
 	// +optional
 	Sync *bool `json:"sync,omitempty"`
-	// accept is valid only for nodeRestart. It must be Damage if sync is false.
+	// accept is valid for nodeRestart and nodePowerOff. It must be Damage if sync is false, or unless every database
+	// on the node is verified to recover with its data.
 	// +optional
 	Accept AcceptedDamage `json:"accept,omitempty"`
 }
@@ -178,7 +180,8 @@ type PodKill struct {
 	// unowned allows deleting a pod that has no owning controller and is therefore not recreated.
 	// +optional
 	Unowned bool `json:"unowned,omitempty"`
-	// accept must be Damage unless the pod's owner is verified to recreate it with its data; see docs/operators.md.
+	// accept must be Damage unless the server's data is on a volume that survives, and the pod's owner is verified to
+	// recreate it with that volume; see docs/chaos.md.
 	// +optional
 	Accept AcceptedDamage `json:"accept,omitempty"`
 }

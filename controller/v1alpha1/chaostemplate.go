@@ -115,6 +115,11 @@ type TemplateExperiment struct {
 	// allowWiderOutage keeps the fault active when other members of the database cluster or their nodes fail.
 	// +optional
 	AllowWiderOutage bool `json:"allowWiderOutage,omitempty"`
+	// acceptRisks lets the fault run despite these risks; see the ChaosExperiment field of this name.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=5
+	AcceptRisks []Risk `json:"acceptRisks,omitempty"`
 }
 
 // TemplateTarget selects instances within any policy.
@@ -139,7 +144,8 @@ func (t *ChaosTemplate) Experiment(policy string) ChaosExperimentSpec {
 		Target: ChaosTarget{Policy: policy, Role: x.Target.Role, Count: x.Target.Count},
 		Fault:  x.Fault, Duration: x.Duration, Guards: x.Guards, Metrics: x.Metrics, OnControlLoss: x.OnControlLoss,
 		OnAgentRestart: x.OnAgentRestart, OnContainerRestart: x.OnContainerRestart, Canary: x.Canary, AllowWiderOutage: x.AllowWiderOutage,
-		Scenario: &Scenario{Template: t.Name, Guidance: s.Guidance},
+		AcceptRisks: x.AcceptRisks,
+		Scenario:    &Scenario{Template: t.Name, Guidance: s.Guidance},
 	}
 }
 

@@ -177,6 +177,11 @@ type WorkflowExperiment struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="must be from 1s to 24h"
 	Duration *Duration `json:"duration,omitempty"`
+	// acceptRisks adds to the risks that the template accepts; see the ChaosExperiment field of this name.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=5
+	AcceptRisks []Risk `json:"acceptRisks,omitempty"`
 	// canary replaces the template's canary. If it has no objectives, those of the template apply. Its Secret must
 	// be listed in rights.getSecrets.
 	// +optional

@@ -255,9 +255,10 @@ type ResizeDefaults struct {
 	// +optional
 	FourEyes bool `json:"fourEyes,omitempty"`
 	// reapply gives a recreated pod the size that a completed InstanceResize last verified, until the template of
-	// its owner changes. The controller creates an InstanceResize for one pod at a time, replicas first.
+	// its owner changes. If it is omitted, only increases are reapplied. true also reapplies decreases, and false
+	// nothing.
 	// +optional
-	Reapply bool `json:"reapply,omitempty"`
+	Reapply *bool `json:"reapply,omitempty"`
 	// scaleRequests changes a request that is below its limit in proportion to the limit, in manual and automatic
 	// resizes. It requires Kubernetes 1.33.
 	// +optional
@@ -322,45 +323,41 @@ const (
 // +kubebuilder:validation:Enum=session;read;write;ddl;all
 type AuditClass string
 
-// StatementsSpec configures statement monitoring.
+// StatementsSpec configures statement monitoring. A field that is omitted follows the agent's flag.
 type StatementsSpec struct {
 	// digests groups statements by their normalized text.
 	// +optional
 	// +kubebuilder:default=true
 	Digests *bool `json:"digests,omitempty"`
-	// top is how many digests are reported per instance, ranked by time spent.
+	// top is how many digests are reported per instance, ranked by time spent. The agent's default is 100.
 	// +optional
-	// +kubebuilder:default=100
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=500
 	Top *int32 `json:"top,omitempty"`
 	// text specifies whether normalized statement text is shown and recorded (Normalized) or omitted (Off).
+	// The agent's --no-digest-text takes precedence.
 	// +optional
-	// +kubebuilder:default=Normalized
 	Text TextPolicy `json:"text,omitempty"`
 	// tlsText reads statements and errors on TLS connections. Without it, they are timed but not grouped by digest.
-	// If it is omitted, it is on where the agent runs with --tls-text-by-default, as in a new installation.
+	// If it is omitted, it follows the installation. The agent's --tls-text=false takes precedence.
 	// +optional
-	TLSText bool `json:"tlsText,omitempty"`
-	// TLSTextOff distinguishes "tlsText: false" from an omitted field. TLSText takes precedence.
-	TLSTextOff bool `json:"-"`
+	TLSText *bool `json:"tlsText,omitempty"`
 	// foldNumberedTables ignores the numbers at the end of table and schema names in SQL digests, so that a statement
 	// on ledger_0001 to ledger_1024 has one digest. Records also show the folded name, except for DDL.
 	// +optional
-	FoldNumberedTables bool `json:"foldNumberedTables,omitempty"`
+	FoldNumberedTables *bool `json:"foldNumberedTables,omitempty"`
 	// slowThreshold is the latency at which a statement is counted and recorded as slow. 0s disables the recording
-	// of both slow and failed statements.
+	// of both slow and failed statements. The agent's default is 100ms.
 	// +optional
-	// +kubebuilder:default="100ms"
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('24h')",message="must be from 0s to 24h"
 	SlowThreshold *metav1.Duration `json:"slowThreshold,omitempty"`
-	// audit lists the classes of events that are recorded regardless of latency. Empty by default.
+	// audit lists the classes of events that are recorded regardless of latency, in addition to the agent's --audit.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=5
 	Audit []AuditClass `json:"audit,omitempty"`
-	// keepAgentAudit keeps the agent's --audit and --no-digest-text in effect, so that this policy can only add to
-	// them. Otherwise the policy replaces them, unless the agent runs with --enforce-audit.
+	// keepAgentAudit keeps the agent's --audit and --no-digest-text in effect even with --enforce-audit=false, and
+	// keeps digests on for that audit.
 	// +optional
 	KeepAgentAudit bool `json:"keepAgentAudit,omitempty"`
 	// tags selects the business tags in SQL comments. It requires digests.
@@ -404,13 +401,17 @@ type ChaosLimits struct {
 	// instance of another policy.
 	// +optional
 	AllowNode bool `json:"allowNode,omitempty"`
+	// allowQuorumLoss permits faults that remove half of the voters or more, or several members of one shard.
+	// maxAffected must also allow their number.
+	// +optional
+	AllowQuorumLoss bool `json:"allowQuorumLoss,omitempty"`
 	// fourEyes permits experiments only in a workflow, after an approval step that a user other than the workflow's
 	// requester has approved. Both users must be known. See docs/accountability.md.
 	// +optional
 	FourEyes bool `json:"fourEyes,omitempty"`
 	// maxAffected is how many instances of one database cluster may be affected at the same time, across all
 	// experiments. It is a number, or a percentage that is rounded down. Defaults to fewer than half of the
-	// cluster and of its voters, and to one instance or zone of a sharded or multi-primary cluster.
+	// cluster, and to one instance or zone of a sharded or multi-primary cluster. It does not lift the quorum check.
 	// +optional
 	// +kubebuilder:validation:XIntOrString
 	// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= 1 && self <= 1000000 : self.matches('^([1-9]|[1-9][0-9]|100)%$')",message="must be a number from 1 to 1000000 or a percentage such as 50%"
@@ -471,6 +472,11 @@ type DatabasePolicyStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=128
 	Incidents []Incident `json:"incidents,omitempty"`
+	// routes lists the Services and gateways that have led to the instances.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=1024
+	Routes []Route `json:"routes,omitempty"`
 	// conditions contains Accepted, Applied and, for databases with a primary, PrimaryKnown. Alive is added after
 	// an instance first appears to be dead.
 	// +optional

@@ -51,6 +51,11 @@ type Autoscale struct {
 	// evictKeys lets an automatic decrease with cache: Follow evict keys from Redis or Valkey.
 	// +optional
 	EvictKeys bool `json:"evictKeys,omitempty"`
+	// acceptRisks is the spec.acceptRisks of automatic decreases; see the InstanceResize field of this name.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=5
+	AcceptRisks []Risk `json:"acceptRisks,omitempty"`
 	// volume expands data volumes before they are full. It requires the installation option volume-expansion.
 	// +optional
 	Volume *VolumeBounds `json:"volume,omitempty"`

@@ -5,6 +5,7 @@ type InspectionSpec struct {
 	// expectedSettings has the values that settings must have, such as max_connections: "200". Quote the values.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
+	// +kubebuilder:validation:XValidation:rule="self.all(name, name.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$'))",message="each key must be the name of a setting, such as max_connections"
 	ExpectedSettings map[string]SettingValue `json:"expectedSettings,omitempty"`
 	// expectedVersion is the version of the server, or its first numbers, such as "16" or "8.0.36".
 	// +optional
@@ -58,10 +59,12 @@ type InspectionSpec struct {
 	// rackLabel is the node label that names a rack. Defaults to topology.kubernetes.io/rack.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
+	// +kubebuilder:validation:Pattern=`^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$`
 	RackLabel string `json:"rackLabel,omitempty"`
 	// cityLabel is the node label that names a city. Defaults to topology.kubernetes.io/region.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
+	// +kubebuilder:validation:Pattern=`^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$`
 	CityLabel string `json:"cityLabel,omitempty"`
 	// exemptions accept what a check finds. Reports list them with their reasons.
 	// +optional

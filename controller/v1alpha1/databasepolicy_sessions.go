@@ -10,12 +10,12 @@ type LoadDimension string
 // SessionsSpec configures session monitoring.
 type SessionsSpec struct {
 	// longTransaction is the age at which an open transaction gets a record. 0s disables these records.
+	// If it is omitted, it follows the agent's flag, which defaults to 30s.
 	// +optional
-	// +kubebuilder:default="30s"
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('24h')",message="must be from 0s to 24h"
 	LongTransaction *metav1.Duration `json:"longTransaction,omitempty"`
-	// loadMetrics lists the dimensions by which load is exported as metrics. Anyone who can read the metrics then
-	// sees these names or addresses. Empty by default.
+	// loadMetrics lists the dimensions by which load is exported as metrics. Only a scrape with a token has
+	// the names or addresses. If it is omitted, it follows the agent's flag.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=4

@@ -84,10 +84,52 @@ type ShardStatus struct {
 	// acceptsWrites is true if a primary reports that it is writable. It is absent if that is unknown.
 	// +optional
 	AcceptsWrites *bool `json:"acceptsWrites,omitempty"`
+	// commits is what the primary's commits need from other members. It is absent if that is unknown.
+	// +optional
+	Commits *ShardCommits `json:"commits,omitempty"`
+	// maintenance lists the rollouts, drains and backups that are in progress on the members.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	Maintenance []ShardMaintenance `json:"maintenance,omitempty"`
 	// members lists the expected members, and some that were removed in the last 14 days.
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=2048
 	Members []ShardMember `json:"members"`
+}
+
+// ShardCommits is a primary's rule for commits.
+type ShardCommits struct {
+	// needed is how many other members must acknowledge a commit.
+	Needed int32 `json:"needed"`
+	// rule names the setting that requires it.
+	// +optional
+	Rule string `json:"rule,omitempty"`
+	// from lists the pods that are known to acknowledge commits.
+	// +optional
+	// +listType=atomic
+	From []string `json:"from,omitempty"`
+}
+
+// MaintenanceKind is a kind of work by others that disrupts a shard, or that a disruption would break.
+type MaintenanceKind string
+
+// Kinds of maintenance.
+const (
+	MaintenanceRollout MaintenanceKind = "rollout"
+	MaintenanceDrain   MaintenanceKind = "drain"
+	MaintenanceBackup  MaintenanceKind = "backup"
+)
+
+// MaxShardMaintenance is the MaxItems of ShardStatus.Maintenance.
+const MaxShardMaintenance = 8
+
+// ShardMaintenance is maintenance that is in progress.
+type ShardMaintenance struct {
+	// kind is rollout, drain or backup.
+	Kind MaintenanceKind `json:"kind"`
+	// of names the StatefulSet or Deployment that is updated, the node that is drained, or the pod that is backed up.
+	Of string `json:"of"`
 }
 
 // ShardFailover is a change of a shard's primary.

@@ -53,6 +53,9 @@ type PodLimit struct {
 	// templateLimit is the limit with which the pod was created.
 	// +optional
 	TemplateLimit *resource.Quantity `json:"templateLimit,omitempty"`
+	// cache is the size that the resize gave the server's cache, if it changed that.
+	// +optional
+	Cache *resource.Quantity `json:"cache,omitempty"`
 	// revision is the revision of the pod's template, if its owner sets one.
 	// +optional
 	Revision string `json:"revision,omitempty"`

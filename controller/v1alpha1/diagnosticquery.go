@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QueryType is the command that a DiagnosticQuery serves.
 //
-// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics
 type QueryType string
 
 // Types of queries.
@@ -25,6 +25,8 @@ const (
 	QueryAudit QueryType = "Audit"
 	// QueryRecords searches the stored records.
 	QueryRecords QueryType = "Records"
+	// QueryMetrics has metrics of agents or of the controller.
+	QueryMetrics QueryType = "Metrics"
 )
 
 // DiagnosticQuery is a short-lived request of kubectl mooring for live data about the databases in its namespace.
@@ -90,10 +92,29 @@ type DiagnosticQuerySpec struct {
 	// records is the search of a query of type Records. Unlike the reply, it is not encrypted.
 	// +optional
 	Records *RecordSearch `json:"records,omitempty"`
+	// metrics selects the data of a query of type Metrics, which is accepted only in the controller's namespace.
+	// +optional
+	Metrics *MetricsSelection `json:"metrics,omitempty"`
 	// publicKey is the P-256 key for which the reply is encrypted.
 	// +required
 	// +kubebuilder:validation:MaxLength=128
 	PublicKey []byte `json:"publicKey"`
+}
+
+// MetricsSelection selects metrics. They have no statements, users or clients.
+type MetricsSelection struct {
+	// nodes lists the nodes whose agents are read. If it is empty, the controller is.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=253
+	Nodes []string `json:"nodes,omitempty"`
+	// prefixes selects the metrics whose names start with one of these.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=128
+	Prefixes []string `json:"prefixes"`
 }
 
 // DiagnosticQueryStatus has either a reply or an error.

@@ -62,6 +62,7 @@ type InstanceResize struct {
 	// +kubebuilder:validation:XValidation:rule="!has(oldSelf.approved) || (has(self.approved) && oldSelf.approved.all(p, p in self.approved))",message="an approval cannot be removed: set suspend to pause the resize"
 	// +kubebuilder:validation:XValidation:rule="!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) && self.abort)",message="abort cannot be unset"
 	// +kubebuilder:validation:XValidation:rule="(has(self.ignoreOperator) && self.ignoreOperator) == (has(oldSelf.ignoreOperator) && oldSelf.ignoreOperator)",message="ignoreOperator cannot be changed; delete the resize and create another"
+	// +kubebuilder:validation:XValidation:rule="has(self.acceptRisks) == has(oldSelf.acceptRisks) && (!has(self.acceptRisks) || self.acceptRisks == oldSelf.acceptRisks)",message="acceptRisks cannot be changed; delete the resize and create another"
 	Spec InstanceResizeSpec `json:"spec"`
 	// status is the observed progress of the resize.
 	// +optional
@@ -157,6 +158,12 @@ type InstanceResizeSpec struct {
 	// while the resize waits.
 	// +optional
 	IgnoreWindows bool `json:"ignoreWindows,omitempty"`
+	// acceptRisks lets a decrease start despite these risks. Maintenance: a rollout, a drain or a backup is in progress.
+	// UnknownCache: the server's full cache is not known to fit the new memory limit. Other risks do not apply.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=5
+	AcceptRisks []Risk `json:"acceptRisks,omitempty"`
 	// timeout is how long resizing one instance may take before it is rolled back. For a CPU reduction, it applies
 	// to each step.
 	// +optional

@@ -143,10 +143,10 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list]
-# An agent's metrics, read through the API server.
-- apiGroups: [""]
-  resources: [pods/proxy]
-  verbs: [get]
+# Their metrics, which the controller relays. pods/proxy would reach every port of a node.
+- apiGroups: [mooring.dev]
+  resources: [diagnosticqueries]
+  verbs: [create, get, delete]
 # How many agents there should be.
 - apiGroups: [apps]
   resources: [daemonsets]

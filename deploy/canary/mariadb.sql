@@ -1,6 +1,11 @@
 -- The canary's login and table for MariaDB. Replace the password, and run this on the primary.
 -- Grant nothing that bypasses read_only, such as SUPER. The canary rejects such a login.
-CREATE USER mooring_canary IDENTIFIED BY 'choose one' WITH MAX_USER_CONNECTIONS 16;
+SET @password = 'choose one';
+SET @statement = IF(@password IN ('', CONCAT('choose', ' one')), 'Error: set your own password in this script',
+  CONCAT('CREATE USER mooring_canary IDENTIFIED BY ', QUOTE(@password), ' WITH MAX_USER_CONNECTIONS 16'));
+PREPARE create_account FROM @statement;
+EXECUTE create_account;
+SET @password = NULL, @statement = NULL;
 CREATE DATABASE mooring_canary;
 CREATE TABLE mooring_canary.mooring_canary (
   experiment varchar(64),

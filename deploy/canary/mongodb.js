@@ -5,8 +5,12 @@ db.getSiblingDB("admin").createRole({
   privileges: [{ resource: { cluster: true }, actions: ["getDefaultRWConcern"] }],
   roles: [],
 });
+function ownPassword(password) {
+  if (password === ["choose", "one"].join(" ")) throw new Error("set your own password in this script");
+  return password;
+}
 db.getSiblingDB("admin").createUser({
   user: "mooring_canary",
-  pwd: "choose one",
+  pwd: ownPassword("choose one"),
   roles: [{ role: "readWrite", db: "mooring_canary" }, "mooring_canary"],
 });

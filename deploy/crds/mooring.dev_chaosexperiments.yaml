@@ -86,6 +86,25 @@ spec:
                 description: abort stops the experiment immediately. It can be set
                   at any time and cannot be unset.
                 type: boolean
+              acceptRisks:
+                description: |-
+                  acceptRisks lets the fault run despite these risks. UnconfirmedCopy: it removes a primary, and no other member is
+                  confirmed to have the data. BlockedCommits: it removes a member that the primary's commits may need.
+                  Maintenance: a rollout, a drain or a backup is in progress, or starts later. LivenessRestart: a liveness probe
+                  restarts a server whose data may not survive.
+                items:
+                  description: Risk is a harm that Mooring rejects unless it has evidence
+                    against it, or the user accepts it.
+                  enum:
+                  - UnconfirmedCopy
+                  - BlockedCommits
+                  - Maintenance
+                  - LivenessRestart
+                  - UnknownCache
+                  type: string
+                maxItems: 5
+                type: array
+                x-kubernetes-list-type: set
               allowWiderOutage:
                 description: |-
                   allowWiderOutage keeps the fault active when other members of the database cluster or their nodes fail. The
@@ -188,12 +207,13 @@ spec:
                     pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                     type: string
                   tls:
-                    default: Disable
+                    default: Prefer
                     description: |-
-                      tls specifies whether the login uses TLS. Require accepts any certificate. VerifyCA verifies the server's
-                      certificate against ca.crt in the Secret.
+                      tls specifies whether the login uses TLS. Prefer uses it if the server offers it. Prefer and Require accept any
+                      certificate. VerifyCA verifies the server's certificate against ca.crt in the Secret.
                     enum:
                     - Disable
+                    - Prefer
                     - Require
                     - VerifyCA
                     type: string
@@ -224,8 +244,8 @@ spec:
                     properties:
                       accept:
                         description: |-
-                          accept must be Damage. Timestamps that the server stores remain incorrect, and keys that expire early are
-                          lost. Timers that are pending when the clock shifts back fire late by the offset.
+                          accept must be Damage in an experiment. Timestamps that the server stores remain incorrect, and keys that
+                          expire early are lost. Timers that are pending when the clock shifts back fire late by the offset.
                         enum:
                         - Damage
                         type: string
@@ -239,7 +259,6 @@ spec:
                             <= duration('1h') || duration(self) <= duration('-1ms')
                             && duration(self) >= duration('-1h')
                     required:
-                    - accept
                     - offset
                     type: object
                   connectionFlood:
@@ -2273,8 +2292,9 @@ spec:
                       instances on the node must allow node faults.
                     properties:
                       accept:
-                        description: accept is valid only for nodeRestart. It must
-                          be Damage if sync is false.
+                        description: |-
+                          accept is valid for nodeRestart and nodePowerOff. It must be Damage if sync is false, or unless every database
+                          on the node is verified to recover with its data.
                         enum:
                         - Damage
                         type: string
@@ -2294,8 +2314,9 @@ spec:
                       fault ends.
                     properties:
                       accept:
-                        description: accept is valid only for nodeRestart. It must
-                          be Damage if sync is false.
+                        description: |-
+                          accept is valid for nodeRestart and nodePowerOff. It must be Damage if sync is false, or unless every database
+                          on the node is verified to recover with its data.
                         enum:
                         - Damage
                         type: string
@@ -2315,8 +2336,9 @@ spec:
                       no writes are lost. The duration is how long the reboot may take.
                     properties:
                       accept:
-                        description: accept is valid only for nodeRestart. It must
-                          be Damage if sync is false.
+                        description: |-
+                          accept is valid for nodeRestart and nodePowerOff. It must be Damage if sync is false, or unless every database
+                          on the node is verified to recover with its data.
                         enum:
                         - Damage
                         type: string
@@ -2336,8 +2358,9 @@ spec:
                       pod.
                     properties:
                       accept:
-                        description: accept must be Damage unless the pod's owner
-                          is verified to recreate it with its data; see docs/operators.md.
+                        description: |-
+                          accept must be Damage unless the server's data is on a volume that survives, and the pod's owner is verified to
+                          recreate it with that volume; see docs/chaos.md.
                         enum:
                         - Damage
                         type: string
@@ -3199,6 +3222,10 @@ spec:
                 oldSelf.startAt) && (has(self.allowWiderOutage) && self.allowWiderOutage)
                 == (has(oldSelf.allowWiderOutage) && oldSelf.allowWiderOutage) &&
                 (has(self.dryRun) && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)
+            - message: acceptRisks cannot be changed; delete the experiment and create
+                another
+              rule: has(self.acceptRisks) == has(oldSelf.acceptRisks) && (!has(self.acceptRisks)
+                || self.acceptRisks == oldSelf.acceptRisks)
             - message: abort cannot be unset
               rule: '!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) &&
                 self.abort)'

@@ -85,6 +85,22 @@ spec:
               experiment:
                 description: experiment describes the fault, its targets and its duration.
                 properties:
+                  acceptRisks:
+                    description: acceptRisks lets the fault run despite these risks;
+                      see the ChaosExperiment field of this name.
+                    items:
+                      description: Risk is a harm that Mooring rejects unless it has
+                        evidence against it, or the user accepts it.
+                      enum:
+                      - UnconfirmedCopy
+                      - BlockedCommits
+                      - Maintenance
+                      - LivenessRestart
+                      - UnknownCache
+                      type: string
+                    maxItems: 5
+                    type: array
+                    x-kubernetes-list-type: set
                   allowWiderOutage:
                     description: allowWiderOutage keeps the fault active when other
                       members of the database cluster or their nodes fail.
@@ -187,12 +203,13 @@ spec:
                         pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                         type: string
                       tls:
-                        default: Disable
+                        default: Prefer
                         description: |-
-                          tls specifies whether the login uses TLS. Require accepts any certificate. VerifyCA verifies the server's
-                          certificate against ca.crt in the Secret.
+                          tls specifies whether the login uses TLS. Prefer uses it if the server offers it. Prefer and Require accept any
+                          certificate. VerifyCA verifies the server's certificate against ca.crt in the Secret.
                         enum:
                         - Disable
+                        - Prefer
                         - Require
                         - VerifyCA
                         type: string
@@ -220,8 +237,8 @@ spec:
                         properties:
                           accept:
                             description: |-
-                              accept must be Damage. Timestamps that the server stores remain incorrect, and keys that expire early are
-                              lost. Timers that are pending when the clock shifts back fire late by the offset.
+                              accept must be Damage in an experiment. Timestamps that the server stores remain incorrect, and keys that
+                              expire early are lost. Timers that are pending when the clock shifts back fire late by the offset.
                             enum:
                             - Damage
                             type: string
@@ -235,7 +252,6 @@ spec:
                                 <= duration('1h') || duration(self) <= duration('-1ms')
                                 && duration(self) >= duration('-1h')
                         required:
-                        - accept
                         - offset
                         type: object
                       connectionFlood:
@@ -2321,8 +2337,9 @@ spec:
                           instances on the node must allow node faults.
                         properties:
                           accept:
-                            description: accept is valid only for nodeRestart. It
-                              must be Damage if sync is false.
+                            description: |-
+                              accept is valid for nodeRestart and nodePowerOff. It must be Damage if sync is false, or unless every database
+                              on the node is verified to recover with its data.
                             enum:
                             - Damage
                             type: string
@@ -2342,8 +2359,9 @@ spec:
                           fault ends.
                         properties:
                           accept:
-                            description: accept is valid only for nodeRestart. It
-                              must be Damage if sync is false.
+                            description: |-
+                              accept is valid for nodeRestart and nodePowerOff. It must be Damage if sync is false, or unless every database
+                              on the node is verified to recover with its data.
                             enum:
                             - Damage
                             type: string
@@ -2363,8 +2381,9 @@ spec:
                           no writes are lost. The duration is how long the reboot may take.
                         properties:
                           accept:
-                            description: accept is valid only for nodeRestart. It
-                              must be Damage if sync is false.
+                            description: |-
+                              accept is valid for nodeRestart and nodePowerOff. It must be Damage if sync is false, or unless every database
+                              on the node is verified to recover with its data.
                             enum:
                             - Damage
                             type: string
@@ -2384,8 +2403,9 @@ spec:
                           pod.
                         properties:
                           accept:
-                            description: accept must be Damage unless the pod's owner
-                              is verified to recreate it with its data; see docs/operators.md.
+                            description: |-
+                              accept must be Damage unless the server's data is on a volume that survives, and the pod's owner is verified to
+                              recreate it with that volume; see docs/chaos.md.
                             enum:
                             - Damage
                             type: string

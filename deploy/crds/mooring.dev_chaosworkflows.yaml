@@ -84,6 +84,22 @@ spec:
                     WorkflowExperiment applies a ChaosTemplate to the instances of a policy. The template supplies the fault,
                     the hypothesis and the emergency steps.
                   properties:
+                    acceptRisks:
+                      description: acceptRisks adds to the risks that the template
+                        accepts; see the ChaosExperiment field of this name.
+                      items:
+                        description: Risk is a harm that Mooring rejects unless it
+                          has evidence against it, or the user accepts it.
+                        enum:
+                        - UnconfirmedCopy
+                        - BlockedCommits
+                        - Maintenance
+                        - LivenessRestart
+                        - UnknownCache
+                        type: string
+                      maxItems: 5
+                      type: array
+                      x-kubernetes-list-type: set
                     canary:
                       description: |-
                         canary replaces the template's canary. If it has no objectives, those of the template apply. Its Secret must
@@ -183,12 +199,13 @@ spec:
                           pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                           type: string
                         tls:
-                          default: Disable
+                          default: Prefer
                           description: |-
-                            tls specifies whether the login uses TLS. Require accepts any certificate. VerifyCA verifies the server's
-                            certificate against ca.crt in the Secret.
+                            tls specifies whether the login uses TLS. Prefer uses it if the server offers it. Prefer and Require accept any
+                            certificate. VerifyCA verifies the server's certificate against ca.crt in the Secret.
                           enum:
                           - Disable
+                          - Prefer
                           - Require
                           - VerifyCA
                           type: string

@@ -117,6 +117,22 @@ spec:
                 description: autoscale resizes the instances according to their measurements
                   and a schedule. See docs/autoscaling.md.
                 properties:
+                  acceptRisks:
+                    description: acceptRisks is the spec.acceptRisks of automatic
+                      decreases; see the InstanceResize field of this name.
+                    items:
+                      description: Risk is a harm that Mooring rejects unless it has
+                        evidence against it, or the user accepts it.
+                      enum:
+                      - UnconfirmedCopy
+                      - BlockedCommits
+                      - Maintenance
+                      - LivenessRestart
+                      - UnknownCache
+                      type: string
+                    maxItems: 5
+                    type: array
+                    x-kubernetes-list-type: set
                   cache:
                     description: |-
                       cache is Follow to resize the server's own cache with the memory limit, as in an InstanceResize. The cache
@@ -356,6 +372,11 @@ spec:
                       allowNode permits node faults on nodes that run instances of this policy, including faults that target an
                       instance of another policy.
                     type: boolean
+                  allowQuorumLoss:
+                    description: |-
+                      allowQuorumLoss permits faults that remove half of the voters or more, or several members of one shard.
+                      maxAffected must also allow their number.
+                    type: boolean
                   fourEyes:
                     description: |-
                       fourEyes permits experiments only in a workflow, after an approval step that a user other than the workflow's
@@ -368,7 +389,7 @@ spec:
                     description: |-
                       maxAffected is how many instances of one database cluster may be affected at the same time, across all
                       experiments. It is a number, or a percentage that is rounded down. Defaults to fewer than half of the
-                      cluster and of its voters, and to one instance or zone of a sharded or multi-primary cluster.
+                      cluster, and to one instance or zone of a sharded or multi-primary cluster. It does not lift the quorum check.
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be a number from 1 to 1000000 or a percentage
@@ -604,6 +625,7 @@ spec:
                     description: cityLabel is the node label that names a city. Defaults
                       to topology.kubernetes.io/region.
                     maxLength: 317
+                    pattern: ^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
                     type: string
                   exemptions:
                     description: exemptions accept what a check finds. Reports list
@@ -672,6 +694,9 @@ spec:
                       have, such as max_connections: "200". Quote the values.'
                     maxProperties: 64
                     type: object
+                    x-kubernetes-validations:
+                    - message: each key must be the name of a setting, such as max_connections
+                      rule: self.all(name, name.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$'))
                   expectedVersion:
                     description: expectedVersion is the version of the server, or
                       its first numbers, such as "16" or "8.0.36".
@@ -767,6 +792,7 @@ spec:
                     description: rackLabel is the node label that names a rack. Defaults
                       to topology.kubernetes.io/rack.
                     maxLength: 317
+                    pattern: ^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
                     type: string
                   unusedAfter:
                     description: unusedAfter is how long an account, allowlist entry
@@ -1045,7 +1071,8 @@ spec:
                   reapply:
                     description: |-
                       reapply gives a recreated pod the size that a completed InstanceResize last verified, until the template of
-                      its owner changes. The controller creates an InstanceResize for one pod at a time, replicas first.
+                      its owner changes. If it is omitted, only increases are reapplied. true also reapplies decreases, and false
+                      nothing.
                     type: boolean
                   scaleRequests:
                     description: |-
@@ -1303,8 +1330,8 @@ spec:
                     type: object
                   loadMetrics:
                     description: |-
-                      loadMetrics lists the dimensions by which load is exported as metrics. Anyone who can read the metrics then
-                      sees these names or addresses. Empty by default.
+                      loadMetrics lists the dimensions by which load is exported as metrics. Only a scrape with a token has
+                      the names or addresses. If it is omitted, it follows the agent's flag.
                     items:
                       description: LoadDimension is a property of a session by which
                         load is broken down.
@@ -1318,9 +1345,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   longTransaction:
-                    default: 30s
-                    description: longTransaction is the age at which an open transaction
-                      gets a record. 0s disables these records.
+                    description: |-
+                      longTransaction is the age at which an open transaction gets a record. 0s disables these records.
+                      If it is omitted, it follows the agent's flag, which defaults to 30s.
                     type: string
                     x-kubernetes-validations:
                     - message: must be from 0s to 24h
@@ -1340,7 +1367,7 @@ spec:
                 properties:
                   audit:
                     description: audit lists the classes of events that are recorded
-                      regardless of latency. Empty by default.
+                      regardless of latency, in addition to the agent's --audit.
                     items:
                       description: AuditClass is a class of events that is recorded
                         regardless of latency.
@@ -1437,14 +1464,13 @@ spec:
                     type: boolean
                   keepAgentAudit:
                     description: |-
-                      keepAgentAudit keeps the agent's --audit and --no-digest-text in effect, so that this policy can only add to
-                      them. Otherwise the policy replaces them, unless the agent runs with --enforce-audit.
+                      keepAgentAudit keeps the agent's --audit and --no-digest-text in effect even with --enforce-audit=false, and
+                      keeps digests on for that audit.
                     type: boolean
                   slowThreshold:
-                    default: 100ms
                     description: |-
                       slowThreshold is the latency at which a statement is counted and recorded as slow. 0s disables the recording
-                      of both slow and failed statements.
+                      of both slow and failed statements. The agent's default is 100ms.
                     type: string
                     x-kubernetes-validations:
                     - message: must be from 0s to 24h
@@ -1474,9 +1500,9 @@ spec:
                         type: string
                     type: object
                   text:
-                    default: Normalized
-                    description: text specifies whether normalized statement text
-                      is shown and recorded (Normalized) or omitted (Off).
+                    description: |-
+                      text specifies whether normalized statement text is shown and recorded (Normalized) or omitted (Off).
+                      The agent's --no-digest-text takes precedence.
                     enum:
                     - Normalized
                     - "Off"
@@ -1484,12 +1510,11 @@ spec:
                   tlsText:
                     description: |-
                       tlsText reads statements and errors on TLS connections. Without it, they are timed but not grouped by digest.
-                      If it is omitted, it is on where the agent runs with --tls-text-by-default, as in a new installation.
+                      If it is omitted, it follows the installation. The agent's --tls-text=false takes precedence.
                     type: boolean
                   top:
-                    default: 100
                     description: top is how many digests are reported per instance,
-                      ranked by time spent.
+                      ranked by time spent. The agent's default is 100.
                     format: int32
                     maximum: 500
                     minimum: 0
@@ -1990,6 +2015,47 @@ spec:
                   including placement.
                 format: int32
                 type: integer
+              routes:
+                description: routes lists the Services and gateways that have led
+                  to the instances.
+                items:
+                  description: Route is a way by which clients have reached the instances
+                    of a policy.
+                  properties:
+                    kind:
+                      description: kind is Service or Gateway.
+                      enum:
+                      - Service
+                      - Gateway
+                      type: string
+                    lostAt:
+                      description: lostAt is when the route lost its last ready endpoint
+                        or gateway. It is absent while the route has one.
+                      format: date-time
+                      type: string
+                    name:
+                      description: name is the name of the Service, or of the database
+                        behind the gateways.
+                      type: string
+                    pod:
+                      description: pod is an instance that the route leads to, or
+                        led to last.
+                      type: string
+                    role:
+                      description: role is the role of the instances that it led to,
+                        if they all had the same.
+                      enum:
+                      - primary
+                      - replica
+                      type: string
+                  required:
+                  - kind
+                  - name
+                  - pod
+                  type: object
+                maxItems: 1024
+                type: array
+                x-kubernetes-list-type: atomic
               shardStates:
                 description: shardStates has the state of each shard, with up to 2048
                   members in total. It outlives the pods.
@@ -2004,6 +2070,28 @@ spec:
                     cluster:
                       description: cluster is the database cluster of the shard.
                       type: string
+                    commits:
+                      description: commits is what the primary's commits need from
+                        other members. It is absent if that is unknown.
+                      properties:
+                        from:
+                          description: from lists the pods that are known to acknowledge
+                            commits.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        needed:
+                          description: needed is how many other members must acknowledge
+                            a commit.
+                          format: int32
+                          type: integer
+                        rule:
+                          description: rule names the setting that requires it.
+                          type: string
+                      required:
+                      - needed
+                      type: object
                     database:
                       description: database is the database of the shard.
                       type: string
@@ -2022,6 +2110,27 @@ spec:
                       - from
                       - time
                       type: object
+                    maintenance:
+                      description: maintenance lists the rollouts, drains and backups
+                        that are in progress on the members.
+                      items:
+                        description: ShardMaintenance is maintenance that is in progress.
+                        properties:
+                          kind:
+                            description: kind is rollout, drain or backup.
+                            type: string
+                          of:
+                            description: of names the StatefulSet or Deployment that
+                              is updated, the node that is drained, or the pod that
+                              is backed up.
+                            type: string
+                        required:
+                        - kind
+                        - of
+                        type: object
+                      maxItems: 8
+                      type: array
+                      x-kubernetes-list-type: atomic
                     members:
                       description: members lists the expected members, and some that
                         were removed in the last 14 days.

@@ -76,6 +76,31 @@ spec:
                   statement, and selects that of Plan.
                 maxLength: 64
                 type: string
+              metrics:
+                description: metrics selects the data of a query of type Metrics,
+                  which is accepted only in the controller's namespace.
+                properties:
+                  nodes:
+                    description: nodes lists the nodes whose agents are read. If it
+                      is empty, the controller is.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  prefixes:
+                    description: prefixes selects the metrics whose names start with
+                      one of these.
+                    items:
+                      maxLength: 128
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - prefixes
+                type: object
               pod:
                 description: pod restricts the query to one pod.
                 maxLength: 253
@@ -189,6 +214,7 @@ spec:
                 - Database
                 - Plan
                 - Records
+                - Metrics
                 type: string
               windowSeconds:
                 description: windowSeconds is the length of that window. Defaults

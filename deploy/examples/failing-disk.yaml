@@ -13,5 +13,6 @@ spec:
     ioError:
       operations: Write
       percent: 50
+      accept: Damage
   duration: 10s
   dryRun: true

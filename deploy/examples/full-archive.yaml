@@ -12,4 +12,5 @@ spec:
   fault:
     diskFull:
       directory: archive
+      accept: Damage
   duration: 1m

@@ -12,5 +12,6 @@ spec:
   fault:
     diskFull:
       path: pg_wal
+      accept: Damage
   duration: 20s
   onContainerRestart: Resume

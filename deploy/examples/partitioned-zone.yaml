@@ -1,5 +1,6 @@
 # Partitions the instances in zone-b from all nodes and pods in other zones for one minute. The experiment
 # is rejected if zone-b has half of the instances or more, unless the policy's chaos.maxAffected allows it.
+# A majority of voters also needs chaos.allowQuorumLoss.
 apiVersion: mooring.dev/v1alpha1
 kind: ChaosExperiment
 metadata:

@@ -124,7 +124,7 @@ func agentAlerts() []Rule {
 }
 
 // auditLosses is by instance. An instance's series starts with its first loss, which increase does not see. The node's
-// total confirms that a new series is a new loss, and stands in for older agents and for instances that are gone.
+// total confirms that a new series is a new loss, and stands in for instances that are gone.
 func auditLosses() string {
 	const own = `db_probe_instance_lost_total{reason="audit"}`
 	node := fmt.Sprintf(`sum by (%s) (increase(db_probe_lost_total{reason="audit"}[5m])) > 0`, byAgent)

@@ -61,6 +61,6 @@ func controllerAlerts() []Rule {
 				"template size",
 			"Recreated pods have their template's size instead of that of an InstanceResize.",
 			"Its Kept condition lists the pods and the template's patch, which restarts them. Create a new resize, or"+
-				" set `spec.resize.reapply`. If the template is correct, delete the old resize."),
+				" remove the obstacle that the condition names. If the template is correct, delete the old resize."),
 	}
 }

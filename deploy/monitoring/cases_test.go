@@ -348,7 +348,7 @@ func recordCases() []recordCase {
 		{routingInfo, `namespace="db",pod="pg-0",policy="db/pg",db_cluster="db/shop",grade="Core"`, 10, routed("db/shop", "Core", "1 stale"), 1000},
 		{rate1m, sys, 20, half, 10000},
 		{errorRatio, sys, 20, join(half, failures(200)), 250},
-		{load5m, sys, 20, half, 1015},
+		{load5m, sys, 20, of(serverLoadSeconds, and(sys, `wait_class="cpu"`), growing(60.9)), 1015},
 		{p50, sys, 20, half, 5},
 		{p95, sys, 20, half, 235},
 		{p99, sys, 20, half, 247},

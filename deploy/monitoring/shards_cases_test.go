@@ -15,6 +15,7 @@ func shardCases() []alertCase {
 		// A failover has ended the incident; a replica is back after its node's restart.
 		{"DBShardNoPrimary", 5, incident("no-primary", steady(1)), incident("no-primary", "_x4 1 "+mark)},
 		{"DBShardNoMembers", 5, incident("no-members", steady(1)), incident("no-primary", steady(1))},
+		{"DBShardUnreachable", 5, incident("unreachable", steady(1)), incident("no-primary", steady(1))},
 		{"DBShardTwoPrimaries", 5, incident("two-primaries", steady(1)), incident("no-spare-copy", steady(1))},
 		{"DBShardNoSpareCopy", 15, incident("no-spare-copy", steady(1)), incident("no-spare-copy", "_x7 1x7 "+mark)},
 		{"DBTwoPrimaries", 10, twoPrimaries(1), twoPrimaries(2)},

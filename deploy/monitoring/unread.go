@@ -14,12 +14,9 @@ const (
 		"To see them, set statements.tlsText in the DatabasePolicy, or disable compression in the clients."
 )
 
-// unreadShare is the fraction of requests whose replies were not read. Older agents lack the
-// counter, but count encrypted requests as an operation.
+// unreadShare is the fraction of requests whose replies were not read.
 func unreadShare(selector, by, window string) string {
-	unread := either(
-		rate(unreadRequests, and(selector, `reason!="textless"`), by, window),
-		countRate(operations, and(selector, `db_operation_name="tls"`), by, window))
+	unread := rate(unreadRequests, and(selector, `reason!="textless"`), by, window)
 	return share(unread, countRate(operations, and(selector, statementsOnly), by, window))
 }
 

@@ -22,11 +22,10 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 		series := fmt.Sprintf(`%s{node="n",namespace="db",instance=%q,%s}`, metric, instance, labels)
 		input = append(input, map[string]any{"series": series, "values": values})
 	}
-	// The agent of instance "old" has no counter of unread requests.
 	for instance, c := range map[string]struct{ operation, digest, reason string }{
 		"plain":      {"select", "00c0ffee", "textless"},
 		"compressed": {"other", "unsampled", "compressed"},
-		"old":        {"tls", "tls", ""},
+		"encrypted":  {"tls", "tls", "encrypted"},
 	} {
 		add(operations+"_count", instance, fmt.Sprintf("db_operation_name=%q", c.operation), "0+60x10")
 		add(errorRatio, instance, "", "0+0x10")
@@ -34,9 +33,7 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 		if instance != "plain" { // it has the compact set
 			add("db_query_digest_errors_total", instance, fmt.Sprintf("digest=%q", c.digest), "0+0x10")
 		}
-		if c.reason != "" {
-			add(unreadRequests, instance, fmt.Sprintf("reason=%q", c.reason), "0+60x10")
-		}
+		add(unreadRequests, instance, fmt.Sprintf("reason=%q", c.reason), "0+60x10")
 	}
 	add("db_server_response_bytes_total", "plain", "", "0+60x10")
 	variables := strings.NewReplacer(window, "5m", "$node", ".*", "$namespace", ".*", "$instance", ".*")
@@ -51,7 +48,7 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 	check(blockedRate(chosen, "instance", window), onlyPlain)
 	check(errorStat(`instance="plain"`).Queries[0].Expr, map[string]any{"labels": "{}", "value": 0})
 	check(errorStat(`instance="compressed"`).Queries[0].Expr)
-	check(errorStat(`instance="old"`).Queries[0].Expr)
+	check(errorStat(`instance="encrypted"`).Queries[0].Expr)
 
 	cases, err := yaml.Marshal(map[string]any{"tests": []map[string]any{{"interval": "1m", "input_series": input, "promql_expr_test": checks}}})
 	require.NoError(t, err)

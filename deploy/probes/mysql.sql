@@ -4,7 +4,12 @@
 -- socket, also create the account for '127.0.0.1' and '::1'.
 -- The agent retries a rejected password only once, so one incorrect Secret does not reach a FAILED_LOGIN_ATTEMPTS
 -- of 3. A value of 5 tolerates two incorrect Secrets.
-CREATE USER mooring@localhost IDENTIFIED BY 'choose one' WITH MAX_USER_CONNECTIONS 2;
+SET @password = 'choose one';
+SET @statement = IF(@password IN ('', CONCAT('choose', ' one')), 'Error: set your own password in this script',
+  CONCAT('CREATE USER mooring@localhost IDENTIFIED BY ', QUOTE(@password), ' WITH MAX_USER_CONNECTIONS 2'));
+PREPARE create_account FROM @statement;
+EXECUTE create_account;
+SET @password = NULL, @statement = NULL;
 -- Choose the replication grants for your server. Without them, the agent cannot rule out that a writable server is a
 -- replica, so it reports no role and writes no heartbeat.
 -- For MySQL, and MariaDB before 10.5:

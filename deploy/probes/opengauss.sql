@@ -2,7 +2,7 @@
 -- The probe needs no privileges to read the server's role and replication lag.
 -- Use the password method sha256, the default of openGauss. An md5 rule works only for a password that is stored
 -- with md5, and SM3 is not supported.
-CREATE ROLE mooring CONNECTION LIMIT 2 LOGIN PASSWORD 'Choose-1';
+CREATE ROLE mooring CONNECTION LIMIT 2 LOGIN PASSWORD <your password in quotes>;
 -- Allow password logins in pg_hba.conf, before any line with trust or peer. The agent prefers the Unix socket, and
 -- needs the second line only if the server has none:
 --   local all mooring sha256

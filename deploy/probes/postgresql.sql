@@ -1,7 +1,15 @@
 -- Creates the account for active probes on PostgreSQL. Replace the password, and run this on the primary.
 -- The probe needs no privileges to read the server's role and its replication lag in seconds.
 -- With pg_read_all_stats, it also reads the lag in bytes from the WAL receiver.
-CREATE ROLE mooring LOGIN PASSWORD 'choose one' CONNECTION LIMIT 2;
+DO $$
+DECLARE
+  own_password text := 'choose one';
+BEGIN
+  IF own_password IN ('', 'choose' || ' one') THEN
+    RAISE 'set your own password in this script';
+  END IF;
+  EXECUTE format('CREATE ROLE mooring LOGIN PASSWORD %L CONNECTION LIMIT 2', own_password);
+END $$;
 GRANT pg_read_all_stats TO mooring;
 -- Allow password logins in pg_hba.conf, before any line with peer or ident. The agent prefers the Unix socket, and
 -- needs the second line only if the server has none:

@@ -1,7 +1,12 @@
 -- Creates the account for active probes on TiDB. Replace the password, and run this on any server.
 -- The probe connects over TCP on loopback, and never uses the Unix socket.
 -- TiDB counts failed logins across servers, so FAILED_LOGIN_ATTEMPTS must exceed their number.
-CREATE USER mooring@'127.0.0.1' IDENTIFIED BY 'choose one', mooring@'::1' IDENTIFIED BY 'choose one';
+SET @password = 'choose one';
+SET @statement = IF(@password IN ('', CONCAT('choose', ' one')), 'Error: set your own password in this script',
+  CONCAT('CREATE USER mooring@`127.0.0.1` IDENTIFIED BY ', QUOTE(@password), ', mooring@`::1` IDENTIFIED BY ', QUOTE(@password)));
+PREPARE create_account FROM @statement;
+EXECUTE create_account;
+SET @password = NULL, @statement = NULL;
 
 -- To identify blocking sessions and count errors. PROCESS also lets the account read the statements of other sessions.
 GRANT PROCESS ON *.* TO mooring@'127.0.0.1', mooring@'::1';

@@ -9,7 +9,8 @@ spec:
   expect: >-
     Statements that are running at the first jump may time out, and replicas may reconnect. Service
     then continues normally. Monitoring that compares clocks reports the skew. Applications do not
-    treat future timestamps as errors or rely on them for ordering.
+    treat future timestamps as errors or rely on them for ordering. Timestamps stay incorrect and keys
+    can expire early, so it requires `--set accept=damage`.
   emergency:
   - >-
     Stop the fault: `kubectl mooring chaos abort NAME -n NAMESPACE`.
@@ -26,11 +27,11 @@ spec:
     PostgreSQL point-in-time recovery stops too early if the target time is between the start of the
     fault and its end plus the offset. Use `recovery_target_lsn` instead, and take a new base
     backup.
+  ask: [accept]
   experiment:
     target: {role: primary}
     fault:
       clockSkew:
-        accept: Damage
         offset: 2m
     duration: 1m
     guards:

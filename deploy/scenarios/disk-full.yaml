@@ -10,7 +10,7 @@ spec:
   expect: >-
     Writes fail immediately with an error that names the cause, or the server exits and a replica
     takes over. Reads continue. Within one minute after the fault, one primary accepts writes
-    without manual action.
+    without manual action. Recovery is not verified, so it requires `--set accept=damage`.
   emergency:
   - >-
     Stop the fault: `kubectl mooring chaos abort NAME -n NAMESPACE`.

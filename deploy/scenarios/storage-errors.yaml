@@ -7,7 +7,8 @@ spec:
     A primary with failing writes steps down and loses no acknowledged commit.
   expect: >-
     The server reports the write error and exits or rejects writes; it does not ignore the error.
-    One primary accepts writes within one minute. No acknowledged commit is missing.
+    One primary accepts writes within one minute. No acknowledged commit is missing. Recovery is not
+    verified, so it requires `--set accept=damage`.
   emergency:
   - >-
     Stop the fault: `kubectl mooring chaos abort NAME -n NAMESPACE`.

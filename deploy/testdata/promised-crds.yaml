@@ -183,6 +183,11 @@ spec:
                     - connections
                     type: object
                   containerKill:
+                    properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                     type: object
                   cpuBurn:
                     properties:
@@ -318,6 +323,10 @@ spec:
                     type: object
                   diskFill:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       directory:
                         maxLength: 31
                         pattern: ^[a-z][-a-z0-9]*$
@@ -337,6 +346,10 @@ spec:
                     type: object
                   diskFull:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       directory:
                         maxLength: 31
                         pattern: ^[a-z][-a-z0-9]*$
@@ -499,6 +512,10 @@ spec:
                     type: object
                   ioError:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       directory:
                         maxLength: 31
                         pattern: ^[a-z][-a-z0-9]*$
@@ -1580,6 +1597,10 @@ spec:
                       rule: '!has(self.sync) || self.sync || has(self.accept)'
                   podKill:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       gracePeriodSeconds:
                         format: int64
                         maximum: 3600
@@ -1601,6 +1622,10 @@ spec:
                     type: object
                   processKill:
                     properties:
+                      accept:
+                        enum:
+                        - Damage
+                        type: string
                       signal:
                         default: KILL
                         enum:
@@ -2953,6 +2978,11 @@ spec:
                         - connections
                         type: object
                       containerKill:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                         type: object
                       cpuBurn:
                         properties:
@@ -3090,6 +3120,10 @@ spec:
                         type: object
                       diskFill:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -3109,6 +3143,10 @@ spec:
                         type: object
                       diskFull:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -3271,6 +3309,10 @@ spec:
                         type: object
                       ioError:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -4362,6 +4404,10 @@ spec:
                           rule: '!has(self.sync) || self.sync || has(self.accept)'
                       podKill:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           gracePeriodSeconds:
                             format: int64
                             maximum: 3600
@@ -4383,6 +4429,10 @@ spec:
                         type: object
                       processKill:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           signal:
                             default: KILL
                             enum:
@@ -5642,6 +5692,11 @@ spec:
                         - connections
                         type: object
                       containerKill:
+                        properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                         type: object
                       cpuBurn:
                         properties:
@@ -5779,6 +5834,10 @@ spec:
                         type: object
                       diskFill:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -5798,6 +5857,10 @@ spec:
                         type: object
                       diskFull:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -5960,6 +6023,10 @@ spec:
                         type: object
                       ioError:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           directory:
                             maxLength: 31
                             pattern: ^[a-z][-a-z0-9]*$
@@ -7051,6 +7118,10 @@ spec:
                           rule: '!has(self.sync) || self.sync || has(self.accept)'
                       podKill:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           gracePeriodSeconds:
                             format: int64
                             maximum: 3600
@@ -7072,6 +7143,10 @@ spec:
                         type: object
                       processKill:
                         properties:
+                          accept:
+                            enum:
+                            - Damage
+                            type: string
                           signal:
                             default: KILL
                             enum:
@@ -8197,6 +8272,29 @@ spec:
                 - Steady
                 - Bursty
                 type: string
+              alerts:
+                properties:
+                  connectionsPercent:
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  cpuPercent:
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  memoryPercent:
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  throttledPercent:
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                type: object
               autoscale:
                 properties:
                   cache:
@@ -8462,6 +8560,7 @@ spec:
                 - mongodb
                 - ferretdb
                 - tikv
+                - pd
                 - pgbouncer
                 - pgpool
                 - proxysql
@@ -8490,12 +8589,14 @@ spec:
                       - background-work
                       - client-blocked
                       - commit-wait
+                      - connections-failed
                       - coverage
                       - cpu-contended
                       - cpu-heavy-statement
                       - cpu-throttled
                       - deadlocks
                       - drop-or-truncate
+                      - error-log
                       - errors
                       - fan-out
                       - gateway-slow
@@ -8522,6 +8623,7 @@ spec:
                       - requests-queued
                       - resource-exhausted
                       - restarted
+                      - sensitive-access
                       - server-wait
                       - slow-digest
                       - slow-shard
@@ -8565,6 +8667,138 @@ spec:
                 - Normal
                 - LongTail
                 type: string
+              inspection:
+                properties:
+                  cityLabel:
+                    maxLength: 317
+                    pattern: ^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                    type: string
+                  exemptions:
+                    items:
+                      properties:
+                        check:
+                          enum:
+                          - durability
+                          - replication-safety
+                          - memory-settings
+                          - expected-settings
+                          - member-settings
+                          - member-versions
+                          - no-password
+                          - superuser-logins
+                          - unused-accounts
+                          - unused-allowlist
+                          - new-networks
+                          - primary-keys
+                          - duplicate-indexes
+                          - unused-indexes
+                          - stale-statistics
+                          - database-size
+                          - table-size
+                          - schema-count
+                          - foreign-keys
+                          - triggers
+                          - procedures
+                          - views
+                          - large-transactions
+                          - full-scans
+                          - wide-joins
+                          - backup
+                          - log-archiving
+                          - racks
+                          - cities
+                          type: string
+                        object:
+                          maxLength: 256
+                          type: string
+                        reason:
+                          maxLength: 256
+                          pattern: \S
+                          type: string
+                      required:
+                      - check
+                      - reason
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  expectedSettings:
+                    additionalProperties:
+                      maxLength: 256
+                      type: string
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: each key must be the name of a setting, such as max_connections
+                      rule: self.all(name, name.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$'))
+                  expectedVersion:
+                    maxLength: 32
+                    pattern: ^[0-9]+(\.[0-9]+)*$
+                    type: string
+                  forbid:
+                    items:
+                      enum:
+                      - ForeignKeys
+                      - Triggers
+                      - Procedures
+                      - Views
+                      type: string
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-type: set
+                  limits:
+                    properties:
+                      databaseSize:
+                        pattern: ^[1-9][0-9]{0,5}(k|Ki|[MGT]i?)$
+                        type: string
+                      schemas:
+                        format: int32
+                        minimum: 1
+                        type: integer
+                      tableRows:
+                        format: int64
+                        minimum: 1
+                        type: integer
+                      tableSize:
+                        pattern: ^[1-9][0-9]{0,5}(k|Ki|[MGT]i?)$
+                        type: string
+                    type: object
+                  lookback:
+                    pattern: ^[1-9][0-9]{0,3}[smh]$
+                    type: string
+                  maxBackupAge:
+                    pattern: ^[1-9][0-9]{0,3}[smh]$
+                    type: string
+                  maxCachePercent:
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  maxJoinTables:
+                    format: int32
+                    minimum: 1
+                    type: integer
+                  maxScanRows:
+                    format: int64
+                    minimum: 1
+                    type: integer
+                  maxTransactionRows:
+                    format: int64
+                    minimum: 1
+                    type: integer
+                  networkPrefix:
+                    format: int32
+                    maximum: 32
+                    minimum: 1
+                    type: integer
+                  rackLabel:
+                    maxLength: 317
+                    pattern: ^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                    type: string
+                  unusedAfter:
+                    pattern: ^[1-9][0-9]{0,3}[smh]$
+                    type: string
+                type: object
               limits:
                 minProperties: 1
                 properties:
@@ -8620,6 +8854,10 @@ spec:
                     x-kubernetes-validations:
                     - message: must be at most 63 bytes long
                       rule: size(bytes(self)) <= 63
+                  inspect:
+                    type: boolean
+                  plans:
+                    type: boolean
                   read:
                     default: {}
                     properties:
@@ -8951,6 +9189,59 @@ spec:
                     maxItems: 5
                     type: array
                     x-kubernetes-list-type: set
+                  auditRules:
+                    items:
+                      properties:
+                        access:
+                          items:
+                            enum:
+                            - read
+                            - write
+                            - ddl
+                            type: string
+                          maxItems: 3
+                          type: array
+                          x-kubernetes-list-type: set
+                        alert:
+                          default: true
+                          type: boolean
+                        exceptUsers:
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 32
+                          type: array
+                          x-kubernetes-list-type: set
+                        name:
+                          pattern: ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$
+                          type: string
+                        tables:
+                          items:
+                            maxLength: 200
+                            pattern: ^[^."\x60]+(\.[^."\x60]+)?$
+                            type: string
+                          maxItems: 32
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
+                        users:
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 32
+                          type: array
+                          x-kubernetes-list-type: set
+                      required:
+                      - name
+                      - tables
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   digests:
                     default: true
                     type: boolean
@@ -8965,6 +9256,22 @@ spec:
                     - message: must be from 0s to 24h
                       rule: duration(self) >= duration('0s') && duration(self) <=
                         duration('24h')
+                  tags:
+                    properties:
+                      keys:
+                        items:
+                          pattern: ^[a-zA-Z][a-zA-Z0-9_.-]{0,31}$
+                          type: string
+                        maxItems: 4
+                        type: array
+                        x-kubernetes-list-type: set
+                      leadingComment:
+                        maxLength: 96
+                        pattern: ^[a-zA-Z0-9 _.,:;=|@#()-]*\{([a-zA-Z][a-zA-Z0-9_.-]{0,31})?\}([a-zA-Z0-9
+                          _.,:;=|@#()-]+\{([a-zA-Z][a-zA-Z0-9_.-]{0,31})?\}){0,5}[a-zA-Z0-9
+                          _.,:;=|@#()-]*$
+                        type: string
+                    type: object
                   text:
                     default: Normalized
                     enum:
@@ -9026,12 +9333,11 @@ spec:
                 agent does not implement its protocol'
               rule: self.engine != 'pd' || !has(self.probe) && !has(self.statements)
                 && !has(self.sessions)
-            - message: 'statements.tlsText is not supported for mongodb, ferretdb,
-                tidb, proxysql, mysql-router, obproxy, mongos and vtgate: they do
-                not use a libssl that the agent can trace'
+            - message: 'statements.tlsText is not supported for ferretdb, proxysql,
+                mysql-router, obproxy and vtgate: the agent cannot read their TLS'
               rule: '!has(self.statements) || !has(self.statements.tlsText) || !self.statements.tlsText
-                || !(self.engine in [''mongodb'', ''ferretdb'', ''tidb'', ''proxysql'',
-                ''mysql-router'', ''obproxy'', ''mongos'', ''vtgate''])'
+                || !(self.engine in [''ferretdb'', ''proxysql'', ''mysql-router'',
+                ''obproxy'', ''vtgate''])'
             - message: 'dedicated cores require placement on one NUMA node: numa must
                 be SingleNode, Pack, Spread or Apart'
               rule: '!has(self.cores) || self.cores == ''Shared'' || (has(self.numa)
@@ -9202,6 +9508,8 @@ spec:
               incidents:
                 items:
                   properties:
+                    cluster:
+                      type: string
                     evidence:
                       items:
                         maxLength: 1024
@@ -9219,6 +9527,8 @@ spec:
                     pod:
                       type: string
                     severity:
+                      type: string
+                    shard:
                       type: string
                     since:
                       format: date-time
@@ -9288,6 +9598,8 @@ spec:
                       type: string
                     node:
                       type: string
+                    nodeLost:
+                      type: boolean
                     numaNode:
                       format: int32
                       type: integer
@@ -9322,6 +9634,86 @@ spec:
               ready:
                 format: int32
                 type: integer
+              shardStates:
+                items:
+                  properties:
+                    acceptsWrites:
+                      type: boolean
+                    cluster:
+                      type: string
+                    database:
+                      type: string
+                    failover:
+                      properties:
+                        from:
+                          type: string
+                        time:
+                          format: date-time
+                          type: string
+                      required:
+                      - from
+                      - time
+                      type: object
+                    members:
+                      items:
+                        properties:
+                          copy:
+                            type: string
+                          earlierNodes:
+                            items:
+                              properties:
+                                node:
+                                  type: string
+                                until:
+                                  format: date-time
+                                  type: string
+                              required:
+                              - node
+                              - until
+                              type: object
+                            maxItems: 3
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          node:
+                            type: string
+                          pod:
+                            type: string
+                          replacedAt:
+                            format: date-time
+                            type: string
+                          reported:
+                            type: boolean
+                          since:
+                            format: date-time
+                            type: string
+                          statefulSet:
+                            type: string
+                          votes:
+                            type: boolean
+                        required:
+                        - copy
+                        - pod
+                        - since
+                        type: object
+                      maxItems: 2048
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    name:
+                      type: string
+                    primary:
+                      type: string
+                    since:
+                      format: date-time
+                      type: string
+                    state:
+                      type: string
+                  required:
+                  - members
+                  - since
+                  type: object
+                maxItems: 2048
+                type: array
+                x-kubernetes-list-type: atomic
               shards:
                 additionalProperties:
                   type: string
@@ -9688,6 +10080,9 @@ spec:
               at:
                 format: date-time
                 type: string
+              changesSince:
+                format: date-time
+                type: string
               database:
                 maxLength: 253
                 type: string
@@ -9704,16 +10099,80 @@ spec:
                 format: byte
                 maxLength: 128
                 type: string
+              records:
+                properties:
+                  before:
+                    format: date-time
+                    type: string
+                  client:
+                    maxLength: 256
+                    type: string
+                  error:
+                    maxLength: 256
+                    type: string
+                  execution:
+                    format: date-time
+                    type: string
+                  groupBy:
+                    items:
+                      maxLength: 64
+                      type: string
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  kinds:
+                    items:
+                      maxLength: 32
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  limit:
+                    format: int32
+                    maximum: 2000
+                    minimum: 0
+                    type: integer
+                  minMicroseconds:
+                    format: int64
+                    minimum: 0
+                    type: integer
+                  rule:
+                    maxLength: 256
+                    type: string
+                  slowest:
+                    type: boolean
+                  table:
+                    maxLength: 256
+                    type: string
+                  tags:
+                    items:
+                      maxLength: 256
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  traceID:
+                    maxLength: 256
+                    type: string
+                  user:
+                    maxLength: 256
+                    type: string
+                type: object
+              refresh:
+                type: boolean
               type:
                 enum:
                 - Top
                 - Sessions
                 - Diagnose
                 - Inspect
+                - Audit
                 - Incidents
                 - Fleet
                 - Period
                 - Database
+                - Plan
+                - Records
                 type: string
               windowSeconds:
                 format: int32
@@ -10671,6 +11130,7 @@ spec:
                       - mongodb
                       - ferretdb
                       - tikv
+                      - pd
                       - pgbouncer
                       - pgpool
                       - proxysql

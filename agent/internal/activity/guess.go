@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/waits"
 	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -55,7 +56,7 @@ type suspect struct {
 var flushStatement = regexp.MustCompile(`(?i)^flush (local |no_write_to_binlog )?tables?( with read lock)?$`)
 
 func suspectOf(s Session) suspect {
-	x := suspect{Session: s, tables: sqltext.Tables(s.Text), flushes: flushStatement.MatchString(s.Text)}
+	x := suspect{Session: s, tables: tablesOf(s.Text), flushes: flushStatement.MatchString(s.Text)}
 	switch s.Operation {
 	case "ddl", "admin":
 		x.strength = locksTables
@@ -67,6 +68,12 @@ func suspectOf(s Session) suspect {
 		}
 	}
 	return x
+}
+
+// tablesOf runs during a tick, on a normalized text of bounded length.
+func tablesOf(normalized string) []string {
+	defer panics.Recover(nil)
+	return sqltext.Tables(normalized)
 }
 
 // isWaiting reports whether a statement is seen to sleep, or the server reports its lock wait. One whose time is

@@ -148,6 +148,8 @@ type Object struct {
 // Archiver describes the archiving of PostgreSQL's log.
 type Archiver struct {
 	Succeeded, Failed time.Time
+	// Discards is true if the archive command cannot store a segment, although it may succeed.
+	Discards bool
 	// Waiting counts the segments that are not archived, and Oldest is the age of the first.
 	Waiting int64
 	Oldest  time.Duration

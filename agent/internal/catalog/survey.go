@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
-	"time"
 
 	"github.com/mooring-dev/mooring/agent/active"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/internal/dbconn"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -20,16 +20,14 @@ const (
 	maxIndexes, maxObjects = 100_000, 5_000
 	maxDatabases           = 200
 	maxSessions            = 1_000
-	// pageTables is the number of tables in one request.
-	pageTables = 200
-	// Requests are followed by pauses that are restFactor times as long, so the server works a tenth of the time.
-	restFactor, minRest = 9, 5 * time.Millisecond
 )
 
 // Survey says what to read.
 type Survey struct {
 	// Dial logs in. An empty name selects the probe's database.
 	Dial func(database string) (dbconn.Conn, error)
+	// Budget paces the requests, and limits their memory. The connections of Dial charge it.
+	Budget *budget.Budget
 	// MoreSettings are read in addition to the listed ones, if their values cannot be secrets.
 	MoreSettings []string
 	// Brief reads only the version, the settings and the sessions.
@@ -80,18 +78,38 @@ type survey struct {
 	ctx      context.Context
 	conn     dbconn.Conn
 	database string
-	// rest is the pause before the next request. lost is set once the server has stopped answering.
-	rest    time.Duration
+	// lost is set once the server has stopped answering, or the budget has declined.
 	lost    error
 	indexes int
 	objects map[Feature]int
 }
 
 func (s *survey) connect() (err error) {
-	if s.conn == nil {
-		s.conn, err = s.Dial(s.database)
+	if s.conn != nil {
+		return nil
 	}
+	if err := s.pause(); err != nil {
+		return err
+	}
+	s.conn, err = s.Dial(s.database)
 	return err
+}
+
+// pause waits until earlier work is paid for, so that the server gets small pieces at long intervals.
+func (s *survey) pause() error {
+	wanted := budget.Burst
+	if s.Brief {
+		wanted = 0
+	}
+	if s.Budget.Wait(s.ctx, wanted) != nil || s.ctx.Err() != nil {
+		return errOutOfTime
+	}
+	return nil
+}
+
+func isDeclined(err error) bool {
+	_, ok := errors.AsType[*budget.Declined](err)
+	return ok
 }
 
 func (s *survey) disconnect() {
@@ -101,27 +119,22 @@ func (s *survey) disconnect() {
 	}
 }
 
-// Ask implements Querier, at the pace of restFactor.
+// Ask implements Querier, at the pace of the budget.
 func (s *survey) Ask(words ...string) ([][]string, error) {
-	if s.rest >= minRest && !s.Brief {
-		select {
-		case <-time.After(s.rest):
-		case <-s.ctx.Done():
-		}
-		s.rest = 0
-	}
-	if s.ctx.Err() != nil {
-		return nil, cutBy("the time of an inspection was used up", "inspect again when the server is less busy")
-	}
 	if s.lost != nil {
 		return nil, s.lost
 	}
 	if err := s.connect(); err != nil {
 		return nil, err
 	}
-	start := time.Now()
+	if err := s.pause(); err != nil {
+		return nil, err
+	}
 	rows, err := s.conn.Ask(words...)
-	s.rest += restFactor * time.Since(start)
+	if isDeclined(err) {
+		s.disconnect()
+		s.lost = err
+	}
 	if f, ok := errors.AsType[*active.Failure](err); ok && !f.Answered {
 		s.disconnect()
 		if f.Reason != active.ReasonProtocol {
@@ -160,6 +173,7 @@ func cutBy(reason, remedy string) error { return &cut{Gap{Reason: reason, Remedy
 
 var (
 	errMalformed = cutBy("the server's reply cannot be read", "check that the policy names the right engine")
+	errOutOfTime = cutBy("the time of an inspection was used up", "inspect again when the server is less busy")
 	errDenied    = &active.Failure{Reason: active.ReasonDenied, Answered: true}
 )
 
@@ -178,9 +192,12 @@ func (s *survey) read(part Part, query func(*survey) error) {
 	}
 	gap := Gap{Reason: fmt.Sprintf("the %s cannot be read (%v)", part, err), Remedy: "check the server's log, and inspect again"}
 	f, _ := errors.AsType[*active.Failure](err)
+	declined, _ := errors.AsType[*budget.Declined](err)
 	switch c, ok := errors.AsType[*cut](err); {
 	case ok:
 		gap = c.Gap
+	case declined != nil:
+		gap = Gap{Reason: declined.Reason, Remedy: declined.Remedy}
 	case f != nil && (f.Reason == active.ReasonDenied || f.Reason == active.ReasonSchema):
 		gap = Gap{Reason: fmt.Sprintf("the probe's account may not read the %s", part), Remedy: s.grantFor(part)}
 	case f != nil && f.Reason == active.ReasonProtocol:
@@ -210,16 +227,25 @@ var grants = map[state.Engine]map[Part]string{
 		Accounts: "create the view mooring.accounts", Tables: "grant REFERENCES on *.*",
 		Modified: "grant SELECT on mysql.stats_meta",
 	},
-	state.Redis: {Settings: "grant +config|get", Sessions: "grant +client|list", Accounts: "grant +acl|users and +acl|dryrun"},
+	state.Redis: {Sessions: "grant +client|list", Accounts: "grant +acl|users and +acl|dryrun"},
 	state.MongoDB: {
-		Settings: "grant clusterMonitor", Sessions: "grant clusterMonitor", Accounts: "grant viewUser and viewRole",
-		Tables: "grant listCollections and clusterMonitor",
+		Settings: "grant clusterMonitor", Sessions: "grant clusterMonitor", Tables: "grant listCollections and clusterMonitor",
 	},
+}
+
+// revealingGrants has the remedies for the parts whose grant also reveals secrets. No script contains these.
+var revealingGrants = map[state.Engine]map[Part]string{
+	state.Redis:   {Settings: "review the settings yourself, and exempt the check; +config|get would also reveal passwords"},
+	state.MongoDB: {Accounts: "review the accounts yourself, and exempt the check; viewUser would also reveal password hashes"},
 }
 
 var scriptTypes = map[state.Engine]string{state.Redis: ".txt", state.MongoDB: ".js"}
 
 func (s *survey) grantFor(part Part) string {
+	if remedy := revealingGrants[s.Engine][part]; remedy != "" {
+		return remedy
+	}
+
 	script := "deploy/probes/inspection/" + string(s.Engine) + ".sql"
 	if ext := scriptTypes[s.Engine]; ext != "" {
 		script = strings.TrimSuffix(script, ".sql") + ext

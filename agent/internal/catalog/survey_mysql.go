@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/active"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -89,9 +91,13 @@ func surveyMySQL(s *survey) {
 	if s.Engine != state.TiDB && (slices.Contains(s.Features, Triggers) || slices.Contains(s.Features, Procedures)) {
 		s.read(Routines, mysqlRoutines)
 	}
-	t := &mysqlTables{survey: s}
+	t := &mysqlTables{survey: s, memory: s.Budget.Memory(), pageSize: firstPage}
 	s.read(IndexUse, t.chooseScans)
 	s.read(Tables, t.readSchemas)
+	if gap, incomplete := s.Gaps[Tables]; incomplete && s.Engine != state.TiDB { // InnoDB's view opens all tables
+		s.Gaps[Modified] = gap
+		return
+	}
 	s.read(Modified, mysqlModified)
 }
 
@@ -171,6 +177,9 @@ type mysqlTables struct {
 	*survey
 	// scans is the query for the use of indexes, or "".
 	scans string
+	// memory is what further tables may add to the server's caches. pageSize is the number of tables in the next page.
+	memory   int64
+	pageSize int
 	// The page has some tables of one schema.
 	schema string
 	names  []string
@@ -230,9 +239,14 @@ func (t *mysqlTables) readSchema() error {
 			return tooMany(maxTables, "tables")
 		}
 		rows, err := t.table(1, fmt.Sprintf(mysqlNamesQuery, offset, namesPerPage), t.schema)
-		for page := range slices.Chunk(rows, pageTables) {
-			t.names, t.byName = slices.Concat(page...), map[string]*Table{}
-			if err := t.readPage(); err != nil {
+		for names := slices.Concat(rows...); len(names) > 0; names = names[len(t.names):] {
+			if err := t.choosePage(names); err != nil {
+				return err
+			}
+			err := t.readPage()
+			if f, ok := errors.AsType[*active.Failure](err); ok && f.Answered && f.Reason == active.ReasonTimeout {
+				t.read(Tables, func(*survey) error { return errLockedTable })
+			} else if err != nil {
 				return err
 			}
 		}
@@ -249,7 +263,10 @@ func (t *mysqlTables) askPage(columns int, query string) ([][]string, error) {
 	return slices.DeleteFunc(rows, func(row []string) bool { return !slices.Contains(t.names, row[0]) }), err
 }
 
+var errLockedTable = cutBy("some tables are locked or too slow to open, and were skipped", "inspect again when no DDL is running")
+
 func (t *mysqlTables) readPage() error {
+	t.byName = map[string]*Table{}
 	rows, err := t.askPage(5, mysqlPageSizes)
 	for _, row := range rows {
 		switch row[1] {

@@ -43,7 +43,14 @@ FROM %s WHERE type IS NOT NULL LIMIT %d`
 const (
 	postgresArchiverQuery = `/* mooring */ SELECT current_setting('archive_mode') = 'always'
 OR current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery(), has_function_privilege('pg_ls_archive_statusdir()', 'EXECUTE'),
-extract(epoch FROM last_archived_time) * 1000, extract(epoch FROM last_failed_time) * 1000 FROM pg_stat_archiver`
+extract(epoch FROM last_archived_time) * 1000, extract(epoch FROM last_failed_time) * 1000,
+NOT EXISTS (SELECT FROM pg_settings WHERE name = 'archive_library' AND setting <> '')
+AND (current_setting('archive_command') !~ '^[^#]*%[pf]' OR current_setting('archive_command') ~ '` + discardingCommand + `')
+FROM pg_stat_archiver`
+	// discardingCommand matches a command that names the segment but stores nothing. The server applies it, because the
+	// command can contain a secret.
+	discardingCommand = `^ *([^ ]*/)?(true|:|echo|printf|test|ls|rm|sleep)( [^;&|]*)?$|^ *(([^ ]*/)?true *([|][|]|#)|exit( 0)? *(;|#))` +
+		`|^ *([^ ]*/)?((cp|mv) [^;&|>]*|(cat|gzip) [^;&|]*> *)/dev/null *$`
 	postgresWaitingQuery = `/* mooring */ SELECT count(*), extract(epoch FROM now() - min(modification))::bigint
 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'`
 )
@@ -59,9 +66,23 @@ const (
 AND e.deptype = 'e' OFFSET 0)`
 )
 
-// postgresTablesQuery returns Tables in JSON. Measuring a table locks it and keeps it in the session's memory, so
+// postgresPage is the number of tables in a request. That takes about as long as a client's slowest lookups, so one that
+// has to wait for it is hardly delayed.
+const postgresPage = 10
+
+const (
+	// postgresSession also says whether the database has any table. Compiling would take longer than the queries.
+	postgresSession = `/* mooring */ SELECT count(set_config(name, value, false)), EXISTS (SELECT FROM pg_class WHERE oid >= 16384)
+FROM (VALUES ('jit', 'off'), ('lock_timeout', '100ms'), ('plan_cache_mode', 'force_generic_plan')) s (name, value)
+WHERE current_setting(name, true) IS NOT NULL`
+	postgresTablesPage = `/* mooring */ EXECUTE mooring_tables (%d, %t)`
+)
+
+// postgresTablesQuery is prepared, because planning it takes longer than a page.
+// It returns Tables in JSON. Measuring a table locks it and keeps it in the session's memory, so
 // that is done only for one that has changed much since the server's estimate. OFFSET 0 keeps subqueries on their indexes.
-var postgresTablesQuery = `/* mooring */ SELECT c.oid, json_build_object('Schema', c.nspname, 'Table', c.relname,
+var postgresTablesQuery = `/* mooring */ PREPARE mooring_tables (oid, bool) AS
+SELECT c.oid, json_build_object('Schema', c.nspname, 'Table', c.relname,
 'Partitioned', c.relkind = 'p', 'Partition', c.relispartition, 'Keyless', c.relkind <> 'm' AND NOT c.relispartition
 	AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary OFFSET 0),
 'Rows', CASE WHEN pg_stat_get_analyze_count(c.oid) + pg_stat_get_autoanalyze_count(c.oid) > 0 THEN pg_stat_get_live_tuples(c.oid)
@@ -86,7 +107,7 @@ var postgresTablesQuery = `/* mooring */ SELECT c.oid, json_build_object('Schema
 	FROM pg_class x WHERE x.oid = i.indexrelid)) FROM pg_index i WHERE i.indrelid = c.oid))
 FROM (SELECT c.*, n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 	WHERE c.oid > $1::oid AND c.relkind IN ('r', 'p', 'm') AND ` + postgresUserSchema + `
-	AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c") + ` ORDER BY c.oid LIMIT ` + strconv.Itoa(pageTables) + `) c ORDER BY c.oid`
+	AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c") + ` ORDER BY c.oid LIMIT ` + strconv.Itoa(postgresPage) + `) c ORDER BY c.oid`
 
 // postgresObjectsQueries return the kind, schema, table, name and arguments.
 var postgresObjectsQueries = map[Feature]string{
@@ -178,7 +199,7 @@ func postgresRules(s *survey) error {
 }
 
 func postgresArchiver(s *survey) error {
-	row, err := s.row(4, postgresArchiverQuery)
+	row, err := s.row(5, postgresArchiverQuery)
 	if err != nil || row[0] != "t" {
 		return err
 	}
@@ -188,7 +209,7 @@ func postgresArchiver(s *survey) error {
 		}
 		return time.Time{}
 	}
-	s.Archiver = &Archiver{Succeeded: moment(row[2]), Failed: moment(row[3])}
+	s.Archiver = &Archiver{Succeeded: moment(row[2]), Failed: moment(row[3]), Discards: row[4] == "t"}
 	if row[1] != "t" {
 		return errDenied
 	}
@@ -209,7 +230,11 @@ func postgresDatabases(s *survey) error {
 		}
 		s.disconnect()
 		s.database = row[0]
-		if failure := s.connect(); failure != nil {
+		failure := s.connect()
+		if isDeclined(failure) || failure == errOutOfTime {
+			return failure
+		}
+		if failure != nil {
 			err = cutBy(
 				fmt.Sprintf("the probe's account cannot log in to every database (%v)", failure),
 				"grant CONNECT on each database, and allow the account for all of them in pg_hba.conf",
@@ -227,14 +252,18 @@ func postgresDatabases(s *survey) error {
 }
 
 func postgresTables(s *survey) error {
-	// Compiling would take longer than the query.
-	if _, err := s.Ask(`/* mooring */ SELECT set_config(name, 'off', false) FROM pg_settings WHERE name = 'jit'`); err != nil {
+	session, err := s.row(2, postgresSession)
+	if err != nil || session[1] != "t" {
 		return err
 	}
-	for after := "0"; ; {
-		rows, err := s.table(2, postgresTablesQuery, after, "true")
+	if _, err := s.Ask(postgresTablesQuery); err != nil {
+		return err
+	}
+
+	for after := int64(0); ; {
+		rows, err := s.table(2, fmt.Sprintf(postgresTablesPage, after, true))
 		if f, ok := errors.AsType[*active.Failure](err); ok && f.Answered { // a table is locked
-			rows, err = s.table(2, postgresTablesQuery, after, "false")
+			rows, err = s.table(2, fmt.Sprintf(postgresTablesPage, after, false))
 		}
 		for _, row := range rows {
 			t := &Table{Database: s.database}
@@ -244,9 +273,9 @@ func postgresTables(s *survey) error {
 			if err := s.addTable(t); err != nil {
 				return err
 			}
-			after = row[0]
+			after = countOf(row[0])
 		}
-		if len(rows) < pageTables {
+		if len(rows) < postgresPage {
 			return err
 		}
 	}

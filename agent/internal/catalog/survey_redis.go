@@ -37,8 +37,12 @@ func redisSettings(s *survey) (err error) {
 	}
 	for names := range slices.Chunk(s.listedNames(), perCommand) {
 		row, err := s.row(0, append([]string{"CONFIG", "GET"}, names...)...)
-		if f, ok := errors.AsType[*active.Failure](err); ok && f.Detail == "ERR" {
-			return &cut{Gap{"the command CONFIG is disabled", "replace its rename-command by an ACL, or exempt the check", true}}
+		f, _ := errors.AsType[*active.Failure](err)
+		if f != nil && f.Answered {
+			s.addRedisInfoSettings()
+		}
+		if f != nil && f.Detail == "ERR" {
+			return &cut{Gap{"the command CONFIG is disabled", "review the settings yourself, and exempt the check", true}}
 		}
 		if err != nil {
 			return err
@@ -48,6 +52,27 @@ func redisSettings(s *survey) (err error) {
 		}
 	}
 	return nil
+}
+
+// addRedisInfoSettings adds the settings that INFO shows, for an account that cannot use CONFIG GET. The part stays
+// incomplete, so a setting that cannot be read is left out.
+func (s *survey) addRedisInfoSettings() {
+	for _, x := range []struct{ setting, section, field string }{
+		{"maxmemory", "memory", "maxmemory"},
+		{"maxmemory-policy", "memory", "maxmemory_policy"},
+		{"maxclients", "clients", "maxclients"},
+		{"appendonly", "persistence", "aof_enabled"},
+	} {
+		value, err := s.redisInfo(x.section, x.field)
+		if err != nil {
+			continue
+		}
+
+		if x.setting == "appendonly" {
+			value = map[string]string{"0": "no", "1": "yes"}[value]
+		}
+		s.addSetting(x.setting, Setting{Value: value})
+	}
 }
 
 func redisSessions(s *survey) error {

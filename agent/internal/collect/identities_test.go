@@ -34,3 +34,11 @@ func TestCompatIdentities(t *testing.T) {
 	write(t, dir)
 	load(t, dir)
 }
+
+func TestCompatIdentitiesOfARealNode(t *testing.T) {
+	dir := compat.Copy(t, "../../testdata/release-v0.8.0/cluster")
+	var got fixedIdentities
+	KeepIdentities(&got, dir)
+	require.Len(t, got, 3)
+	compat.Whole(t, compat.Read(t, dir, IdentitiesFile), got)
+}

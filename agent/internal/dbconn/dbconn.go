@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/active"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -25,7 +26,7 @@ type Logins interface {
 	Refused(l *active.Loan, locked bool)
 }
 
-// Conn is a session with a server. Its errors are of type *active.Failure.
+// Conn is a session with a server. Its errors are of type *active.Failure or *budget.Declined.
 type Conn interface {
 	Ask(words ...string) ([][]string, error)
 	Close() error
@@ -37,6 +38,8 @@ type Dialer struct {
 	ProcRoot string
 	// OnRequest is as in active.Loan.
 	OnRequest func()
+	// Budgets is required by Dial.
+	Budgets *budget.Ledger
 }
 
 // Open logs in, and also returns the name of the account that it has tried. An empty database selects that of the probe.
@@ -60,15 +63,20 @@ func (d Dialer) Open(ctx context.Context, in *state.Instance, database string) (
 	return s, loan.Login.Username, err
 }
 
-// Dial is like Open, but the login and each request have a timeout, and the connection ends with ctx.
-func (d Dialer) Dial(ctx context.Context, in *state.Instance, database string) (Conn, string, error) {
-	opening, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	s, user, err := d.Open(opening, in, database)
-	if err != nil {
-		return nil, "", err
-	}
-	return conn{s, context.AfterFunc(ctx, func() { _ = s.Abort() })}, user, nil
+// Dial is like Open for optional work, which it charges to the server's budget. The login and each request have a
+// timeout, and the connection ends with ctx.
+func (d Dialer) Dial(ctx context.Context, in *state.Instance, database string) (_ Conn, user string, _ error) {
+	c, err := Charged(ctx, d.Budgets.Of(in.ID), func() (Conn, error) {
+		opening, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		s, name, err := d.Open(opening, in, database)
+		if err != nil {
+			return nil, err
+		}
+		user = name
+		return conn{s, context.AfterFunc(ctx, func() { _ = s.Abort() })}, nil
+	})
+	return c, user, err
 }
 
 // conn gives each request a deadline.

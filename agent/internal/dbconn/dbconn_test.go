@@ -58,7 +58,7 @@ func TestOnlyARejectionOfItsOwnLoginStopsTheProbe(t *testing.T) {
 		"a wrong password":                {"other", byPassword, true},
 	} {
 		logins := &lender{port: rejecting(t, c.code)}
-		_, _, err := Dialer{Logins: logins, ProcRoot: "/proc"}.Dial(t.Context(), &state.Instance{MainPID: os.Getpid()}, c.database)
+		_, _, err := Dialer{Logins: logins, ProcRoot: "/proc"}.Open(t.Context(), &state.Instance{MainPID: os.Getpid()}, c.database)
 		require.ErrorContains(t, err, c.code, name)
 		require.Equal(t, c.refused, logins.refused, name)
 	}

@@ -26,9 +26,11 @@ const (
 // maxLine is the part of a line that is classified.
 const maxLine = 2048
 
+const dockerPrefix = `{"log":`
+
 // unwrap removes what the container runtime has added to a line: CRI's time, stream and tag, or Docker's JSON.
 func unwrap(line string) string {
-	if strings.HasPrefix(line, `{"log":`) {
+	if strings.HasPrefix(line, dockerPrefix) {
 		var wrapped struct{ Log string }
 		_ = json.Unmarshal([]byte(line), &wrapped) // the result is then an unknown line
 		line = wrapped.Log

@@ -18,6 +18,12 @@ const (
 	searchInterval = 30 * time.Second
 	timeout        = 2 * time.Second
 
+	// A log is busy if a poll reads more than quietBytes. The busy logs of a node share the quota of a poll.
+	quietBytes           = 256 << 10
+	busyBytes, busyLines = 64 << 20, 300_000
+	// busyPolls is how many polls a log counts as busy, so that a rotation does not end that.
+	busyPolls = 3
+
 	notFound   = "the agent finds none of a known format in the container's output or among the server's files"
 	notEnglish = "its messages are not in English: set lc_messages to C"
 )
@@ -29,6 +35,9 @@ type Monitor struct {
 	polled   time.Time
 	// followed is by instance ID.
 	followed map[string]*follower
+	// busy is the number of busy logs, and readTime limits the duration of one read.
+	busy     int64
+	readTime time.Duration
 
 	mu sync.Mutex
 	// unreported is what Report has not taken yet.
@@ -44,18 +53,23 @@ type follower struct {
 	container string
 	// translated is as in the last reading that had a line of the server.
 	translated bool
+	// busyFor is the number of further polls for which the log counts as busy.
+	busyFor int
 }
 
 func (f *follower) advance(r reading) state.ErrorLog {
 	if f.position = r.position; r.recognized {
 		f.translated = r.translated
 	}
+	if r.bytes > quietBytes || r.backlog > 0 {
+		f.busyFor = busyPolls
+	}
 	return r.log
 }
 
 // NewMonitor returns a Monitor that has not read anything.
 func NewMonitor(procRoot string) *Monitor {
-	return &Monitor{procRoot: procRoot, unreported: map[string]state.ErrorLog{}}
+	return &Monitor{procRoot: procRoot, readTime: timeout / 2, unreported: map[string]state.ErrorLog{}}
 }
 
 // Update reads the new lines of the instances in a snapshot, if that is due.
@@ -64,6 +78,13 @@ func (m *Monitor) Update(ctx context.Context, snap *state.Snapshot) {
 		return
 	}
 	before := m.followed
+	m.busy = 0
+	for _, f := range before {
+		if f.busyFor > 0 {
+			m.busy++
+		}
+	}
+
 	m.followed, m.polled = make(map[string]*follower, len(snap.Instances)), snap.Time
 	for i := range snap.Instances {
 		in := &snap.Instances[i].Instance
@@ -102,13 +123,16 @@ func (m *Monitor) poll(t *table, in *state.Instance, f *follower, now time.Time)
 		f.position.pid = in.MainPID // a file on a volume continues
 	}
 	f.pid = in.MainPID
+	f.busyFor = max(0, f.busyFor-1)
 	if f.path != "" {
 		r, err := m.read(t, f.position)
 		if failed = err != nil; !failed {
 			log = f.advance(r)
 		}
 	}
-	if restarted || failed || f.container != in.Container || now.Sub(f.searched).Abs() >= searchInterval {
+	// A busy server can fill a file and start the next within searchInterval.
+	due := f.busyFor > 0 || now.Sub(f.searched).Abs() >= searchInterval
+	if due || restarted || failed || f.container != in.Container {
 		f.searched, f.container = now, in.Container
 		log = log.Plus(m.search(t, in, f, failed, restarted))
 	}
@@ -135,11 +159,14 @@ func (m *Monitor) search(t *table, in *state.Instance, f *follower, failed, rest
 		}
 		// While a rotated file is still empty, the container's output takes its place. Its lines are old.
 		isOld := s.pid == hostPID && f.source.pid != hostPID && !restarted
-		if f.path != "" && s != f.source && !isOld && r.offset <= maxRead {
+		// A file that is larger than the server can have written has the lines of an earlier time.
+		isNew := r.offset <= quietBytes || f.busyFor > 0 && r.offset <= busyBytes
+		if f.path != "" && s != f.source && !isOld && isNew {
 			if whole, err := m.read(t, position{source: s}); err == nil {
 				r = whole
 			}
 		}
+		r.log.SkippedBytes += uint64(f.backlog)
 		return f.advance(r)
 	}
 	if failed {
@@ -150,7 +177,9 @@ func (m *Monitor) search(t *table, in *state.Instance, f *follower, failed, rest
 
 func (m *Monitor) read(t *table, from position) (reading, error) {
 	what := fmt.Sprint("read the log ", from.pid, " ", from.path, " ", from.offset)
-	return peek.Await(&m.files, timeout, what, func() (reading, error) { return t.read(m.procRoot, from) })
+	shares := max(1, m.busy)
+	q := quota{bytes: busyBytes / shares, lines: busyLines / shares, until: time.Now().Add(m.readTime)}
+	return peek.Await(&m.files, timeout+m.readTime, what, func() (reading, error) { return t.read(m.procRoot, from, q) })
 }
 
 // Report adds the lines since the last call to a snapshot. It does not block.

@@ -109,4 +109,7 @@ func compatManager(dir string) *Manager {
 func TestCompatFaultsOfARealNode(t *testing.T) {
 	dir := compat.Copy(t, "../../testdata/release-v0.3.0/cluster")
 	require.EqualValues(t, 572, compatHistory(t, dir)[1].Fault.Hits)
+
+	dir = compat.Copy(t, "../../testdata/release-v0.8.0/cluster")
+	require.Equal(t, "default/orders-2/main", compatHistory(t, dir)[0].Fault.Instance)
 }

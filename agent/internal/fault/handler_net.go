@@ -122,7 +122,7 @@ func (h *netHandler) Apply(c change.Change) error {
 
 func (h *netHandler) Revert(c change.Change) error {
 	if c.Net.Namespace == nil {
-		return removeFromHostLink(c.Net)
+		return nil // it has expired with its lease; see observe
 	}
 	h.mu.Lock()
 	delete(h.patterns, slotOf(c.Net))
@@ -130,16 +130,6 @@ func (h *netHandler) Revert(c change.Change) error {
 	// Remove waits for packets in flight. Renew first, so that the leases of other rules do not expire
 	// meanwhile.
 	return errors.Join(h.faults.Renew(bpf.Lease), h.faults.Remove(*c.Net))
-}
-
-// removeFromHostLink removes a fault that an earlier release left on the host's end of a veth pair.
-func removeFromHostLink(r *change.NetRule) error {
-	//lint:ignore SA1019 Earlier releases injected their faults with this type.
-	f, err := bpf.OpenNetFaults()
-	if err != nil {
-		return fmt.Errorf("open network faults: %w", err)
-	}
-	return errors.Join(f.Remove(*r), f.Close())
 }
 
 // deactivate stops a fault from affecting new packets, ahead of Revert. drain waits for the packets that
@@ -152,8 +142,7 @@ func (h *netHandler) deactivate(c change.Change) (drain func() error, err error)
 // observe lists what is on the rule's interfaces apart from the active network faults.
 func (h *netHandler) observe(c change.Change) (subject string, lines []string, err error) {
 	if c.Net.Namespace == nil {
-		lines, err = bpf.LinkDisciplines(c.Net.Link, c.Net.Name)
-		return "interface " + c.Net.Name, lines, markGone(err, bpf.ErrNoLink)
+		return "interface " + c.Net.Name, nil, errors.New("an inactive qdisc may remain: check it with tc qdisc show")
 	}
 	lines, err = h.faults.Describe(*c.Net)
 	return c.Net.Where(), lines, markGone(err, bpf.ErrNoNamespace)

@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/snapshot"
+	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -73,6 +74,8 @@ type Options struct {
 	Controller bool
 	// pages is the result of the checksum check, which runs before the lock is taken.
 	pages checksumResult
+	// persistence is chaos.Target.Persistence, which is read at the same time.
+	persistence error
 }
 
 // Prober checks an instance again after a fault ends. active.Prober implements it.
@@ -84,6 +87,8 @@ type Prober interface {
 type Manager struct {
 	// RequireVerified is chaos.Target.RequireVerified. Set it before the first Start.
 	RequireVerified bool
+	// Pods is nil outside Kubernetes. Set it before the first Start.
+	Pods func() []pods.Running
 
 	host      *host.Host
 	snapshots *snapshot.Store

@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/serverconfig"
 	"github.com/mooring-dev/mooring/agent/keeper"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
@@ -38,6 +39,7 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	}
 	ma.awaitCleanup(spec)
 	o.pages = ma.checkChecksums(spec, o.PodUID)
+	o.persistence = ma.checkPersistence(spec, o.PodUID)
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
 	if ma.closing {
@@ -65,10 +67,24 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	}
 	out, lines := f.Fault, f.planLines()
 	// The controller has its own warnings.
-	if risk := chaos.RiskOf(spec.Kind, spec.Params, f.target.Engine); risk.Reason != "" && !o.Controller {
+	risk := chaos.RiskOn(spec, chaos.Target{Instance: f.target, Persistence: o.persistence})
+	if risk.Reason != "" && !o.Controller {
 		lines = append(lines, "warning: "+risk.Reason)
 	}
 	return &out, lines, nil
+}
+
+// checkPersistence checks that the target's data survives, if the fault ends its server. It can block on the instance's
+// volume, so the caller must hold no lock.
+func (ma *Manager) checkPersistence(spec chaos.Spec, podUID string) error {
+	_, in, err := ma.snapshots.Target(spec.Instance, podUID)
+	if err != nil {
+		return err
+	}
+	if !chaos.NeedsSurvival(spec.Kind, spec.Params, in.Engine) {
+		return nil
+	}
+	return serverconfig.Reader{Host: ma.host, Pods: ma.Pods}.CheckPersistence(&in.Instance)
 }
 
 // awaitCleanup does slow cleanup before start takes mu, so that it does not block other faults. It ends
@@ -148,6 +164,7 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 		}
 	}
 	target.RequireVerified = ma.RequireVerified
+	target.Persistence = o.persistence
 	target.Pages = o.pages.of(kind, &in.Instance)
 	changes, err := ma.planAlongside(spec, target, snap.Capability, boot)
 	if err != nil {

@@ -64,6 +64,7 @@ var measures = [...]measure{
 	{of: func(s *trend.Summary) float64 { return s.Rate(uint64(s.Activity.Retransmissions)) }, slack: 0.15},
 	{of: func(s *trend.Summary) float64 { return s.Rate(s.Lost.Uncounted) }},
 	{of: func(s *trend.Summary) float64 { return s.Rate(s.Activity.Connections.Unused) }, slack: 0.15},
+	{of: func(s *trend.Summary) float64 { return s.Rate(s.EndedStreams()) }},
 }
 
 // baseline is what the monitor keeps of a history, to recognize the steps that need no diagnosis.

@@ -131,7 +131,7 @@ func TestACauseReplacesItsEffect(t *testing.T) {
 		tr.observe(found, "", now)
 		e = e.observe(found, func() []explain.Finding { return found }, now).expire(now)
 		require.Equal(t, f.Effects == nil, tr.byKind[explain.KindThrottled].Until.IsZero())
-		require.Equal(t, found, WithIncidents(explain.Page{}, e, true).Findings)
+		require.Equal(t, found, WithIncidents(explain.Page{}, e).Findings)
 	}
 	e[0].Since = now.Add(-time.Hour)
 	require.Len(t, WithoutEffects(e), 2, "it is much older than the cause")

@@ -24,8 +24,9 @@ const (
 // users and clients.
 type Incident struct {
 	explain.Finding
-	// Seen is when the incident was last updated.
-	Seen time.Time
+	// Detected is when the incident was first found, and Seen when it was last updated.
+	Detected time.Time `json:",omitzero"`
+	Seen     time.Time
 
 	// plain is the finding as explained without statement texts, and chain the latest blocker chain.
 	plain      explain.Finding
@@ -135,6 +136,7 @@ func (e episodes) observe(findings []explain.Finding, plain func() []explain.Fin
 		}
 		in.Effects = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Effects, f.Effects))))
 		in.Severity, in.Until, in.Seen, in.chain = max(in.Severity, f.Severity), f.Until, now, cmp.Or(f.Blocking, in.chain)
+		in.Latest = f.Latest
 	}
 	return e
 }
@@ -143,7 +145,7 @@ func (e episodes) observe(findings []explain.Finding, plain func() []explain.Fin
 func (e *episodes) incidentFor(f *explain.Finding, now time.Time) *Incident {
 	// The evidence of an ended finding fades as it leaves the window.
 	faded := !f.Until.IsZero() && now.Sub(f.Until) > endDelay
-	fresh := Incident{Finding: *f}
+	fresh := Incident{Finding: *f, Detected: now}
 	for i := len(*e) - 1; i >= 0; i-- {
 		in := &(*e)[i]
 		if !in.matches(f) {
@@ -171,6 +173,9 @@ func (e episodes) expire(now time.Time) (kept episodes) {
 	for i, in := range e {
 		if in.Until.IsZero() && !in.Seen.Equal(now) {
 			in.Until = in.Seen
+			if in.Latest.After(in.Since) {
+				in.Until = in.Latest
+			}
 		}
 		if in.Until.IsZero() || now.Sub(in.Seen) < retention && len(e)-i <= maxRecent {
 			kept = append(kept, in)

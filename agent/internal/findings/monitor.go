@@ -23,6 +23,7 @@ type Monitor struct {
 	Statistics Statistics
 	Plans      Plans
 	Peers      Peers
+	Baselines  Baselines
 
 	trends   *trend.Book
 	updated  time.Time
@@ -57,6 +58,7 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 	})
 	latest, incidents, now := map[string]*state.Diagnosis{}, maps.Clone(*m.incidents.Load()), snap.Time.Round(0)
 	m.expireInterruptions(now)
+	m.Baselines.expire(now)
 	schedules := make(map[string]*schedule, len(snap.Instances))
 	evidence := make(map[string]*explain.Evidence, len(snap.Instances))
 	for i := range snap.Instances {
@@ -70,7 +72,8 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 		}
 		schedules[in.ID], m.trackers[in.ID], evidence[in.ID] = s, t, m.evidenceOf(in, now)
 		conclusive := true
-		if s.due(m.trends, in, now) || m.Peers.comparisonOf(in.ID, snap.Time).latest != nil {
+		compared := m.Peers.comparisonOf(in.ID, snap.Time).latest != nil || m.Baselines.Of(trend.KeyOf(&in.Instance)) != nil
+		if s.due(m.trends, in, now) || compared {
 			conclusive = m.diagnose(in, s, incidents, snap.Time)
 		}
 		if conclusive || !t.empty() {
@@ -95,6 +98,7 @@ func (m *Monitor) diagnose(in *state.InstanceStatus, s *schedule, incidents map[
 	}
 	h.Blocking = nil                                          // its command would end another session by the time an incident is read
 	h.Owner.Kubelet = h.Owner.Kubelet || h.Owner.Policy != "" // incidents are read with kubectl
+	h.Baseline = m.Baselines.Of(h.Key)
 	now, withPeers := at.Round(0), m.Peers.Judge(in.ID, at)
 	diagnose := func(h trend.History) explain.Page {
 		page := explain.Explain(h, explain.Options{Now: now, Identify: true}).WithAnonymousNeighbors(in.Isolation)
@@ -109,12 +113,11 @@ func (m *Monitor) diagnose(in *state.InstanceStatus, s *schedule, incidents map[
 		incidents[h.Key] = resumed.observe(page.Findings, plain, now)
 		m.recordStatistics(incidents[h.Key], &h, now)
 		m.recordPlans(incidents[h.Key], &h, now)
+		m.recordProblems(in.ID, page.Findings, now)
+		m.Baselines.update(&h, page.Departure, now)
 	}
-	t := m.trackers[in.ID]
-	if t.empty() {
-		t.observe(explain.Adjust(gap.unconfirmed(), h.Rules), h.Rules, at)
-	}
-	t.observe(page.Findings, h.Rules, at)
+	unconfirmed := explain.Adjust(gap.unconfirmed(measured), h.Rules)
+	m.trackers[in.ID].observe(append(unconfirmed, page.Findings...), h.Rules, at)
 	return isConclusive(&page)
 }
 

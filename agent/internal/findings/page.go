@@ -16,23 +16,23 @@ const (
 	longIncident = 30 * time.Minute
 )
 
-// WithIncidents completes a page with the incidents of its window. By itself, a page has only the latest episode of
-// each rule, with times and evidence as coarse as its steps. live is true if the window ends now.
-func WithIncidents(p explain.Page, incidents []Incident, live bool) explain.Page {
+// WithIncidents completes a page that ends now with the incidents of its window. By itself, a page has only the latest
+// episode of each rule, with times and evidence as coarse as its steps.
+func WithIncidents(p explain.Page, incidents []Incident) explain.Page {
 	p.Findings, incidents = slices.Clone(p.Findings), WithoutEffects(incidents)
 	slices.Reverse(incidents)
 	for i := range p.Findings {
 		f := &p.Findings[i]
 		incidents = slices.DeleteFunc(incidents, func(in Incident) bool { return in.isEffectOf(f) })
 		at := slices.IndexFunc(incidents, func(in Incident) bool {
-			return in.matches(f) && !(live && (in.hasNewBlocker(f) || in.isOutlastedBy(f)))
+			return in.matches(f) && !in.hasNewBlocker(f) && !in.isOutlastedBy(f)
 		})
 		if at < 0 || f.Severity < explain.Warning && f.Until.IsZero() && !f.Silenced { // a notice continues no incident
 			continue
 		}
 		switch in := incidents[at]; {
 		case f.Kind == explain.KindNeighbor: // it has exact times, and may name the pod
-		case live && f.Until.IsZero():
+		case f.Until.IsZero():
 			f.Since, f.SinceAtLeast = in.Since, in.SinceAtLeast
 		case in.length() > longIncident:
 			f.Since, f.SinceAtLeast, f.Until = in.Since, in.SinceAtLeast, in.Until
@@ -43,10 +43,8 @@ func WithIncidents(p explain.Page, incidents []Incident, live bool) explain.Page
 		incidents = slices.Delete(incidents, at, at+1)
 	}
 
-	if n := len(incidents) - maxAdded; n > 0 {
-		p.NotMeasured = append(slices.Clip(p.NotMeasured), fmt.Sprintf("%d smaller incidents are not shown: choose a shorter window", n))
-	}
-	for _, in := range Worst(incidents, maxAdded) {
+	p, incidents = worstOf(p, incidents)
+	for _, in := range incidents {
 		// What the page itself finds wrong now stays first.
 		at := len(p.Findings)
 		for ; at > 0; at-- {
@@ -56,7 +54,20 @@ func WithIncidents(p explain.Page, incidents []Incident, live bool) explain.Page
 		}
 		p.Findings = slices.Insert(p.Findings, at, in.Finding)
 	}
+	for i := range p.Findings {
+		if f := &p.Findings[i]; !f.Until.IsZero() {
+			p.Retire(f)
+		}
+	}
 	return p
+}
+
+// worstOf returns the incidents for which a page has space, and notes on it how many are left out.
+func worstOf(p explain.Page, incidents []Incident) (explain.Page, []Incident) {
+	if n := len(incidents) - maxAdded; n > 0 {
+		p.NotMeasured = append(slices.Clip(p.NotMeasured), fmt.Sprintf("%d smaller incidents are not shown: choose a shorter window", n))
+	}
+	return p, Worst(incidents, maxAdded)
 }
 
 // isOutlastedBy reports whether f is a lock wait that continues after the incident's blocker has ended.

@@ -29,7 +29,7 @@ func TestOngoingLockWaitsDoNotHideAnEndedBlocker(t *testing.T) {
 		for _, f := range tt.stored {
 			incidents = append(incidents, Incident{Finding: f})
 		}
-		page := WithIncidents(explain.Page{Findings: tt.page}, incidents, true)
+		page := WithIncidents(explain.Page{Findings: tt.page}, incidents)
 		require.Equal(t, []explain.Finding{waits, blocker}, page.Findings, name)
 	}
 }
@@ -40,7 +40,7 @@ func TestAnOngoingIncidentIsShownOnce(t *testing.T) {
 	stored := Incident{Finding: explain.Finding{
 		Kind: explain.KindLock, Severity: explain.Critical, Since: start, Blocking: &state.Blocking{Time: start},
 	}}
-	page := WithIncidents(explain.Page{Findings: []explain.Finding{waits}}, []Incident{stored}, true)
+	page := WithIncidents(explain.Page{Findings: []explain.Finding{waits}}, []Incident{stored})
 	waits.Since = start
 	require.Equal(t, []explain.Finding{waits}, page.Findings)
 }

@@ -70,13 +70,14 @@ func (gap interruption) bridge(findings []explain.Finding, e episodes, measured 
 	return e
 }
 
-// unconfirmed returns the findings of the incidents for which the new measurements are still too short. Their alerts
-// stay active meanwhile, as they do whenever a finding is absent for less than endDelay.
-func (gap interruption) unconfirmed() (all []explain.Finding) {
+// unconfirmed returns the findings of the incidents for which the new measurements are still too short. They stay open
+// meanwhile.
+func (gap interruption) unconfirmed(measured time.Time) (all []explain.Finding) {
+	if measured.Sub(gap.end) > confirmAfter {
+		return nil
+	}
 	for _, in := range gap.active {
-		f := in.plain
-		f.Until = gap.end
-		all = append(all, f)
+		all = append(all, in.plain)
 	}
 	return all
 }

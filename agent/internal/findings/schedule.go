@@ -47,9 +47,8 @@ func (s *schedule) outdated(now time.Time) bool {
 
 // diagnosed takes the result of a diagnosis.
 func (s *schedule) diagnosed(h *trend.History, page *explain.Page, now time.Time) {
-	matters := func(f explain.Finding) bool { return f.Severity >= explain.Warning || f.Silenced }
 	switch last := &h.Points[len(h.Points)-1]; {
-	case !isConclusive(page) || slices.ContainsFunc(page.Findings, matters):
+	case !isConclusive(page) || slices.ContainsFunc(page.Findings, matters) || explain.FollowsSchemaChange(h, now):
 		s.baseline = nil
 	case s.baseline == nil || s.outdated(now):
 		*s = schedule{baseline: baselineOf(h.Points), renewed: now, checked: last.Start}

@@ -78,6 +78,7 @@ func (t *tracker) observe(findings []explain.Finding, rules state.FindingRules, 
 		t.byKind[f.Kind], x.lastSeen, leading = x, later(x.lastSeen, seen), cmp.Or(leading, f.Kind)
 	}
 	t.leading = cmp.Or(leading, t.leading)
+	t.markRecovered(findings)
 	for _, f := range findings {
 		for _, kind := range f.Effects {
 			reported := slices.ContainsFunc(findings, func(o explain.Finding) bool { return o.Kind == kind && o.Severity >= explain.Warning })
@@ -86,6 +87,20 @@ func (t *tracker) observe(findings []explain.Finding, rules state.FindingRules, 
 				x.Until = x.lastSeen
 			}
 		}
+	}
+}
+
+// markRecovered closes the findings whose problems have ended, although their alerts continue.
+func (t *tracker) markRecovered(findings []explain.Finding) {
+	isOpen := func(f explain.Finding) bool { return f.Severity >= explain.Warning && f.Until.IsZero() }
+	for kind, x := range t.byKind {
+		x.Recovered = x.lastSeen
+		if slices.ContainsFunc(findings, func(f explain.Finding) bool { return f.Kind == kind && isOpen(f) }) {
+			x.Recovered = time.Time{}
+		}
+	}
+	if i := slices.IndexFunc(findings, isOpen); i >= 0 {
+		t.leading = findings[i].Kind
 	}
 }
 

@@ -5,33 +5,33 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/explain"
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// evidenceOf returns the evidence of an instance with its latest steps. It reads the whole history only at first, and
-// after the clock was set back.
+// evidenceOf returns the evidence of an instance with its latest steps, and records it in them. It reads the whole
+// history only at first, and after the clock was set back.
 func (m *Monitor) evidenceOf(in *state.InstanceStatus, now time.Time) *explain.Evidence {
 	e := m.evidence[in.ID]
 	if e == nil || e.End().IsZero() || e.End().After(now) {
 		h, _ := m.trends.HistoryWithRestored(in.ID) // a new instance has no steps
 		e = &explain.Evidence{}
-		for i := range h.Points {
+		for i := 0; i < len(h.Points)-1; i++ {
 			e.Add(in.Engine, &h.Points[i])
 		}
-		return e
 	}
-	steps := m.trends.Since(in.ID, e.End().Add(-time.Nanosecond))
-	for i := range steps {
-		e.Add(in.Engine, &steps[i])
-	}
+	m.trends.Judge(in.ID, e.End(), func(s *trend.Summary) trend.Judgment {
+		e.Add(in.Engine, s)
+		return s.Judgment.Plus(e.Judgment())
+	})
 	return e
 }
 
-// problem returns the title of the most important active finding, or "".
+// problem returns the title of the most important open finding, or "".
 func (t *tracker) problem() string {
 	var worst *tracked
 	for _, x := range t.byKind {
 		switch {
-		case !x.Until.IsZero():
+		case !x.Until.IsZero(), !x.Recovered.IsZero():
 		case worst == nil, x.severity > worst.severity:
 			worst = x
 		case x.severity == worst.severity && worst.Kind != t.leading && (x.Kind == t.leading || x.Kind < worst.Kind):

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -42,8 +43,8 @@ type Config struct {
 	MinFreePercent int
 	// RecordsBytes limits the records, apart from MaxBytes. With 0 in either, there are none.
 	RecordsBytes int64
-	// NoText hides the texts of instances without a policy.
-	NoText bool
+	// NoText hides the texts of all instances, or with PoliciesShowTexts of those without a policy.
+	NoText, PoliciesShowTexts bool
 
 	Book *trend.Book
 	// Incidents returns the recent incidents for a trend.Identity.Key.
@@ -52,7 +53,9 @@ type Config struct {
 	Plans func(id string) []*agentpb.ExecutionPlan
 	// Resume is findings.Monitor.Resume. It is optional.
 	Resume func(trend.Identity, []findings.Incident)
-	Log    *slog.Logger
+	// Baselines is findings.Monitor.Baselines. It is optional.
+	Baselines *findings.Baselines
+	Log       *slog.Logger
 }
 
 // Archive is the history of a node's instances. It is safe for concurrent use.
@@ -77,6 +80,7 @@ type problem struct {
 
 // New returns an Archive without touching the disk.
 func New(c Config) *Archive {
+	c.Baselines = cmp.Or(c.Baselines, &findings.Baselines{})
 	return &Archive{
 		cfg: c, disk: disk{root: filepath.Join(c.StateDir, Dir, version)}, timeout: readTimeout,
 		catalog: catalog{byDir: map[string]trend.Identity{}}, readers: make(chan struct{}, maxReaders),
@@ -97,10 +101,7 @@ func (a *Archive) Run(ctx context.Context) {
 		defer ticker.Stop()
 		for n := 0; ctx.Err() == nil; n++ {
 			w.round(time.Now(), n%flushRounds == 0)
-			select {
-			case <-ctx.Done():
-			case <-ticker.C:
-			}
+			w.awaitRound(ctx, ticker.C)
 		}
 		w.stop(time.Now())
 	}()
@@ -154,7 +155,7 @@ func (a *Archive) HideTexts(x trend.Identity) { a.hidden.Store(x.Key, x.Last) }
 func (a *Archive) Identities() []trend.Identity {
 	byKey := map[string]trend.Identity{}
 	for _, x := range a.catalog.all() {
-		x.NoText = x.NoText || a.cfg.NoText && x.Owner.Policy == ""
+		x.NoText = x.NoText || a.cfg.NoText && (x.Owner.Policy == "" || !a.cfg.PoliciesShowTexts)
 		byKey[x.Key] = x
 	}
 	newestFirst := func(x, y trend.Identity) int { return y.Last.Compare(x.Last) }

@@ -48,7 +48,7 @@ func TestCompatMergedHistory(t *testing.T) {
 	})
 }
 
-// Release v0.6.0 reads this compression, although only earlier builds wrote it.
+// Format 1 can also have this compression.
 func TestCompatHistoryInS2(t *testing.T) {
 	newNode(t, compat.Copy(t, "testdata/s2")).requireOutage()
 }
@@ -121,4 +121,29 @@ func stateDir(t *testing.T, parent, name string) string {
 	dir := filepath.Join(parent, name)
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	return dir
+}
+
+// The expected values are what the release itself read from these files.
+func TestCompatHistoryOfARealNode(t *testing.T) {
+	n := newNode(t, compat.Copy(t, "../../testdata/release-v0.8.0/cluster"))
+	from := time.Date(2027, time.January, 5, 17, 50, 0, 0, time.UTC)
+
+	var got []string
+	for _, identity := range n.Identities() {
+		p, err := n.Read(t.Context(), Query{Identity: identity, From: from, To: from.Add(10 * time.Minute), Past: true})
+		require.NoError(t, err)
+
+		sum := trend.Merge(p.Points, 0)
+		got = append(got, fmt.Sprintf("%s: %d steps, %v, %d calls, %d errors", identity.ID, len(p.Points), sum.Length,
+			sum.Total.Calls, sum.Total.Errors))
+		for _, in := range p.Incidents {
+			got = append(got, fmt.Sprintf("%s: %s for %v", identity.ID, in.Title, in.Until.Sub(in.Since)))
+		}
+	}
+	require.ElementsMatch(t, []string{
+		"default/orders-0/main: 13 steps, 2m9.905670433s, 743 calls, 3 errors",
+		"default/orders-0/main: 3 statements blocked on a lock held by a session that is idle in transaction for 21.000686196s",
+		"default/orders-1/main: 13 steps, 2m9.905670433s, 1271 calls, 0 errors",
+		"default/orders-2/main: 13 steps, 2m9.905670433s, 24 calls, 0 errors",
+	}, got)
 }

@@ -39,6 +39,7 @@ const (
 	incidentsFile kind = "incidents"
 	textsFile     kind = "texts"
 	profileFile   kind = "profile"
+	baselineFile  kind = "baseline"
 )
 
 func (k kind) span() time.Duration {

@@ -9,11 +9,12 @@
 // The state directory has history/v1, with one directory for each trend.Identity.Key:
 //
 //	identity.json
-//	2027-01-14T04.seconds    ten-second steps around the start of an incident or an exit; removed after an hour
+//	2027-01-14T04.seconds    an hour in ten-second steps; removed after an hour
 //	2027-01-14T03.minutes    three hours in one-minute steps; merged into .steps after a day
 //	2027-01-02T00.steps      a day in ten-minute steps
 //	2027-01-02T00.incidents  the incidents that were active on a day, without statement texts
 //	2027-01-02T00.texts      all statement texts of a day, its incidents with them, and its execution plans
+//	2027-01-14T00.baseline   the trend.Baseline of an open incident, or of a former primary
 //	2027-01-02T00.profile    the trend.Day; a release that does not know a kind of file still counts and expires it
 //
 // The dated files are bbolt databases, which are open only during a transaction. There are many small ones because

@@ -46,6 +46,7 @@ func (n *node) start(c Config) {
 	c.Book = trend.NewBook()
 	n.monitor = findings.NewMonitor(c.Book)
 	c.Incidents, c.Resume = n.monitor.Incidents, n.monitor.Resume
+	c.Baselines = &n.monitor.Baselines
 	n.writer = newWriter(New(c))
 	n.timeout = time.Hour // a busy machine must not cut reads short
 	n.round(n.now, true)

@@ -30,8 +30,8 @@ func outage(t testing.TB, dir string, pause time.Duration) *node {
 func (n *node) requireOutage() {
 	n.t.Helper()
 	p := n.read()
-	page := findings.WithIncidents(explain.Explain(p.History, explain.Options{Now: night.Add(time.Hour), Since: time.Hour, Identify: true}),
-		p.Incidents, false)
+	o := explain.Options{Now: night.Add(time.Hour), Since: time.Hour, Past: true, Identify: true}
+	page := findings.AsFound(explain.Explain(p.History, o), p.Points, p.Incidents)
 	var got []string
 	for _, f := range page.Findings {
 		got = append(got, fmt.Sprint(f.Severity, " ", f.Blocking.Chain[0].Application, " ", f.Until.Sub(f.Since)))

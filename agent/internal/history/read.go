@@ -72,6 +72,10 @@ func fromDisk[T any](ctx context.Context, a *Archive, read func() (T, error)) (n
 type Period struct {
 	// History has the steps of the period and of its baseline.
 	trend.History
+	// From and To are the edges of the steps that stand for the query's period.
+	From, To time.Time
+	// Widened is true if they include more than it.
+	Widened bool
 	// Incidents overlap the period. They are sorted by their start.
 	Incidents []findings.Incident
 }
@@ -91,8 +95,12 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 		if !hasWeek {
 			p.Days, daysErr = a.storedDays(q.Key, q.To)
 		}
-		incidents, incidentsErr := a.storedIncidents(q)
-		return Period{p.History, incidents}, cmp.Or(err, daysErr, incidentsErr)
+		widest := q
+		widest.From = q.From.Add(-coarseStep)
+		widest.To = q.To.Add(coarseStep)
+		var incidentsErr error
+		p.Incidents, incidentsErr = a.storedIncidents(widest)
+		return p, cmp.Or(err, daysErr, incidentsErr)
 	})
 	if len(stored.Days) > 0 {
 		h.Days = stored.Days
@@ -104,14 +112,22 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 		maps.Copy(stored.Texts, h.Texts)
 		h.Texts = stored.Texts
 	}
-	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return s.Start.Before(q.NotBefore) || !s.Start.Before(q.To) })
+	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return s.Start.Before(q.NotBefore) })
+	from, to := q.fit(h.Points)
+	widened := from.Before(q.From) || to.After(q.To)
+	q.From = from
+	q.To = to
+	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return !s.Start.Before(q.To) })
+	if kept := a.cfg.Baselines.Of(q.Key); kept != nil && kept.Onset.After(q.NotBefore) {
+		h.Baseline = kept
+	}
 	if c := &h.Current; c.Start.Before(q.NotBefore) || c.End().Before(q.From) || q.Past {
 		h.Current, h.Blocking = trend.Summary{}, nil
 	}
 	if q.NoText {
 		h = h.WithoutTexts()
 	}
-	return Period{h, a.withRecent(q, stored.Incidents)}, err
+	return Period{History: h, From: from, To: to, Widened: widened, Incidents: a.withRecent(q, stored.Incidents)}, err
 }
 
 // Incidents is like Read without the steps.
@@ -148,7 +164,7 @@ func (a *Archive) stepsBetween(key string, from, to time.Time, coarse bool) (ste
 func (a *Archive) storedSteps(q Query) (h trend.History, err error) {
 	from := q.From.Add(-baseline)
 	h.Points, err = a.stepsBetween(q.Key, from, q.To, q.To.Sub(q.From) > maxFinePeriod)
-	refined, refineErr := a.refine(q.Key, h.Points)
+	refined, refineErr := a.refine(q, h.Points)
 	files, listErr := a.filesBetween(q.Key, from, q.To, textsFile)
 	h.Points, err = refined, cmp.Or(err, refineErr, listErr)
 	h.Texts = map[string]string{}

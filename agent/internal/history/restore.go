@@ -33,6 +33,7 @@ type restoration struct {
 	hasIncident, done bool
 	// daysStored is the end of the stored profile, and daysDue when it is next written.
 	daysStored, daysDue time.Time
+	baseline            storedBaseline
 }
 
 // restore gives new instances the incidents and baselines that are on disk. A baseline that fails is tried again.
@@ -49,6 +50,8 @@ func (w *writer) restore(inMemory []trend.Identity) (err error) {
 				w.cfg.Resume(x, active)
 			}
 			r = &restoration{hasIncident: len(active) > 0}
+			r.baseline, readErr = w.resumeBaseline(x)
+			err = cmp.Or(err, readErr)
 		}
 		w.restorations[stayOf(x)] = r
 		switch {

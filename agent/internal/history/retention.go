@@ -60,7 +60,7 @@ func (r *retention) enforce(now time.Time, mayWrite bool) error {
 	encoder := &stepEncoder{}
 	for _, f := range files {
 		switch age := now.Sub(f.end()); {
-		case trusted && age > Retention, f.kind == secondsFile && age > onsetRetention, shrink && r.above(lowPercent):
+		case trusted && age > Retention, f.kind == secondsFile && age > fineRetention, shrink && r.above(lowPercent):
 			err = cmp.Or(err, r.disk.remove(f))
 		case trusted && mayWrite && f.kind == minutesFile && age > day:
 			err = cmp.Or(err, r.merge(f, encoder))

@@ -87,15 +87,17 @@ func (e *stepEncoder) encode(steps []trend.Summary) (records, error) {
 // stepDecoder collects the steps of the records that it visits.
 type stepDecoder struct {
 	from, to time.Time
-	steps    []trend.Summary
-	buffer   bytes.Buffer
-	byTypes  map[string]*gob.Decoder
-	message  []byte
+	// firstRecord is the start of the earliest record that can have a step of the period.
+	firstRecord time.Time
+	steps       []trend.Summary
+	buffer      bytes.Buffer
+	byTypes     map[string]*gob.Decoder
+	message     []byte
 }
 
 // newStepDecoder skips the steps that do not start in the given period.
 func newStepDecoder(from, to time.Time) *stepDecoder {
-	return &stepDecoder{from: from, to: to, byTypes: map[string]*gob.Decoder{}}
+	return &stepDecoder{from: from, to: to, firstRecord: from.Truncate(minutesFile.span()), byTypes: map[string]*gob.Decoder{}}
 }
 
 func (d *stepDecoder) visit(key, value []byte) (err error) {
@@ -106,7 +108,7 @@ func (d *stepDecoder) visit(key, value []byte) (err error) {
 		if err = decoder.Decode(&trend.Summary{}); err == nil {
 			d.byTypes[string(types)] = decoder
 		}
-	} else if string(key) >= stepKey(d.from.Truncate(minutesFile.span())) && string(key) < stepKey(d.to) {
+	} else if string(key) >= stepKey(d.firstRecord) && string(key) < stepKey(d.to) {
 		err = d.decode(value)
 	}
 	if err != nil {

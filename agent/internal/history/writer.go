@@ -29,8 +29,10 @@ type writer struct {
 type progress struct {
 	// start and end delimit the last stored minute, which is stored again as it grows.
 	start, end time.Time
-	incidents  map[string]incidentVersion
-	plans      map[string]time.Time
+	// fine is the end of the stored fine steps.
+	fine      time.Time
+	incidents map[string]incidentVersion
+	plans     map[string]time.Time
 }
 
 type incidentVersion struct{ seen, until time.Time }
@@ -59,12 +61,15 @@ func (w *writer) round(now time.Time, flush bool) {
 			err = cmp.Or(err, w.removeTexts(x))
 		}
 		if full == nil && inMemory[x.ID] {
-			err = cmp.Or(err, w.store(x, flush), w.retention.enforce(now, true))
+			err = cmp.Or(err, w.store(x, now, flush), w.retention.enforce(now, true))
 			delete(inMemory, x.ID) // an older key of the same instance may follow
 		}
 	}
 	err = cmp.Or(err, w.restore(identities))
 	for _, x := range identities {
+		if full == nil {
+			err = cmp.Or(err, w.storeBaseline(x))
+		}
 		if full == nil && flush {
 			err = cmp.Or(err, w.storeDays(x, now), w.retention.enforce(now, true))
 		}
@@ -81,9 +86,10 @@ func (w *writer) stop(now time.Time) {
 	}
 	w.round(now, true)
 	for _, x := range w.Identities() {
-		if w.failure.Load() == nil {
+		if done := w.progress[x.ID]; done != nil && w.failure.Load() == nil {
 			b := batch{dir: w.disk.dirOf(x.Key), noText: x.NoText, files: map[file]records{}}
-			w.setFailure(cmp.Or(w.addOnset(b, x.ID, now), w.commit(x, b), w.retention.enforce(now, true)))
+			_, err := w.addFine(b, x.ID, done.fine, x.Last)
+			w.setFailure(cmp.Or(err, w.commit(x, b), w.retention.enforce(now, true)))
 		}
 	}
 }
@@ -104,11 +110,12 @@ func (w *writer) removeTexts(x trend.Identity) error {
 	return w.catalog.save(dir, x)
 }
 
-func (w *writer) store(x trend.Identity, flush bool) error {
+func (w *writer) store(x trend.Identity, now time.Time, flush bool) error {
 	done := cmp.Or(w.progress[x.ID], &progress{})
-	next := progress{done.start, done.end, map[string]incidentVersion{}, done.plans}
+	next := progress{done.start, done.end, done.fine, map[string]incidentVersion{}, done.plans}
 	b := batch{dir: w.disk.dirOf(x.Key), noText: x.NoText, files: map[file]records{}}
-	var atOnset bool
+	var isNew bool
+	var onsetSeen time.Time
 	for _, in := range w.cfg.Incidents(x.Key) {
 		v, stored := done.incidents[in.ID()]
 		if !stored || !v.until.Equal(in.Until) || flush && !v.seen.Equal(in.Seen) {
@@ -116,13 +123,25 @@ func (w *writer) store(x trend.Identity, flush bool) error {
 				return err
 			}
 			v = incidentVersion{in.Seen, in.Until}
-			atOnset = atOnset || in.Until.IsZero() && in.Seen.Sub(in.Since) < onsetPeriod
+			isNew = isNew || !stored
+			if in.Until.IsZero() && in.Seen.Sub(in.Since) < onsetPeriod {
+				onsetSeen = in.Seen
+			}
 		}
 		next.incidents[in.ID()] = v
 	}
-	if atOnset {
-		flush = true
-		if err := w.addOnset(b, x.ID, x.Last); err != nil {
+	if isNew && !next.start.IsZero() { // it has changed the judgments of the steps before its detection
+		next.start = next.start.Add(-judgedAfter).Truncate(time.Minute)
+	}
+	flush = flush || isNew || !onsetSeen.IsZero()
+	if x.Last.Before(next.fine) {
+		next.fine = time.Time{} // the clock was set back
+	}
+	judged := now.Add(-judgedAfter)
+	if !onsetSeen.IsZero() || flush && judged.Sub(next.fine) >= fineInterval {
+		var err error
+		next.fine, err = w.addFine(b, x.ID, next.fine, cmp.Or(onsetSeen, judged))
+		if err != nil {
 			return err
 		}
 	}
@@ -136,7 +155,7 @@ func (w *writer) store(x trend.Identity, flush bool) error {
 	if flush {
 		last, _ = w.cfg.Book.Last(x.ID)
 	}
-	if flush && !last.End().Equal(done.end) {
+	if isNew || flush && !last.End().Equal(done.end) {
 		if last.End().Before(done.end) {
 			next.start = time.Time{} // the clock was set back
 		}
@@ -195,21 +214,25 @@ func (b batch) add(k kind, at time.Time, more records) {
 }
 
 func (b batch) addStep(e *stepEncoder, s trend.Summary, texts map[string]string) error {
-	return b.addStepTo(minutesFile, e, s, texts)
+	return b.addSteps(minutesFile, e, []trend.Summary{s}, texts)
 }
 
-func (b batch) addStepTo(k kind, e *stepEncoder, s trend.Summary, texts map[string]string) error {
-	for id := range s.DigestIDs {
-		if text := texts[id]; text != "" {
-			b.add(textsFile, s.Start, records{id: []byte(text)})
+// addSteps adds steps that start in the same file. It modifies them.
+func (b batch) addSteps(k kind, e *stepEncoder, steps []trend.Summary, texts map[string]string) error {
+	for i := range steps {
+		s := &steps[i]
+		for id := range s.DigestIDs {
+			if text := texts[id]; text != "" {
+				b.add(textsFile, s.Start, records{id: []byte(text)})
+			}
 		}
+		s.Sessions = s.Sessions.MapTexts(func(text string) string {
+			b.add(textsFile, s.Start, records{hashOf(text): []byte(text)})
+			return hashOf(text)
+		})
 	}
-	s.Sessions = s.Sessions.MapTexts(func(text string) string {
-		b.add(textsFile, s.Start, records{hashOf(text): []byte(text)})
-		return hashOf(text)
-	})
-	encoded, err := e.encode([]trend.Summary{s})
-	b.add(k, s.Start, encoded)
+	encoded, err := e.encode(steps)
+	b.add(k, steps[0].Start, encoded)
 	return err
 }
 

@@ -61,6 +61,11 @@ func (h *Host) ReadFile(pid int, name string, limit int) ([]byte, error) {
 	return h.files.Read(h.cfg.ProcRoot, pid, name, limit)
 }
 
+// ListDir returns the names in a directory in the mount namespace of a process.
+func (h *Host) ListDir(pid int, name string) ([]string, error) {
+	return h.files.List(h.cfg.ProcRoot, pid, name)
+}
+
 // StatFile describes a file in the mount namespace of a process.
 func (h *Host) StatFile(pid int, name string) (unix.Stat_t, error) {
 	return h.files.Stat(h.cfg.ProcRoot, pid, name)

@@ -26,6 +26,8 @@ const (
 	tidbSelectivity = 0.01
 	// These limit the plans that a server makes for one statement.
 	maxCandidates, maxChosen = 12, 3
+	// These limit the agent's work, because each join is compared with the others.
+	maxTables, maxPredicates = 64, 256
 )
 
 // Trial returns the cost of the statement's plan if some indexes existed.
@@ -38,6 +40,17 @@ type Advice struct {
 	// CostBefore and CostAfter are 0 without a Trial.
 	CostBefore, CostAfter float64
 }
+
+// CheckSize returns an error for a query that gets no advice. Only Benefits may then be called.
+func (q *Query) CheckSize() error {
+	if len(q.Structure.Tables) > maxTables || len(q.Structure.Predicates) > maxPredicates {
+		return fmt.Errorf("no index is searched for a statement with more than %d tables or %d comparisons", maxTables, maxPredicates)
+	}
+	return nil
+}
+
+// Trials returns how many plans Confirm needs to choose the first index.
+func (q *Query) Trials() int { return 1 + min(len(q.candidates()), maxCandidates) }
 
 // Suggest returns the most promising missing index for each table of which the plan reads many rows, and one for each
 // join that has none.
@@ -142,6 +155,9 @@ func cheapest(trial Trial, chosen []Index, candidates []candidate) (best int, lo
 
 // Benefits reports whether the query could use an index where its plan now reads many rows.
 func (q *Query) Benefits(from Index) bool {
+	if q.CheckSize() != nil {
+		return false
+	}
 	for _, c := range q.candidates() {
 		if slices.ContainsFunc(c.indexes, func(x Index) bool { return x.Table.Name == from.Table.Name && x.isServedBy(from.Keys) }) {
 			return true

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/mooring-dev/mooring/agent/internal/catalog"
 	"github.com/mooring-dev/mooring/agent/internal/sqlshape"
@@ -42,6 +43,9 @@ type Query struct {
 	Reads     []Read
 	// Generic is true if the plan was made without values, so that its estimates for ranges mean nothing.
 	Generic bool
+
+	// owners caches the results of resolve.
+	owners sync.Map
 }
 
 // usage lists the keys by which a query could find the rows of one Read.
@@ -63,14 +67,28 @@ func (r *Read) isNamedBy(t sqlshape.Table) bool {
 
 func (q *Query) hasColumn(t sqlshape.Table, column string) bool {
 	return slices.ContainsFunc(q.Reads, func(r Read) bool {
+		if !r.isNamedBy(t) {
+			return false
+		}
 		_, ok := r.Table.Column(column)
-		return ok && r.isNamedBy(t)
+		return ok
 	})
+}
+
+// resolve returns the table of a column of the statement.
+func (q *Query) resolve(c sqlshape.Column) (sqlshape.Table, bool) {
+	owner, cached := q.owners.Load(c)
+	if !cached {
+		owner, _ = q.Structure.Resolve(c, q.hasColumn)
+		q.owners.Store(c, owner)
+	}
+	table := owner.(sqlshape.Table)
+	return table, table.Name != ""
 }
 
 // owns reports whether a column of the statement belongs to a Read.
 func (q *Query) owns(r *Read, c sqlshape.Column) bool {
-	table, ok := q.Structure.Resolve(c, q.hasColumn)
+	table, ok := q.resolve(c)
 	if !ok || !r.isNamedBy(table) {
 		return false
 	}

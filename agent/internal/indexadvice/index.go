@@ -143,8 +143,8 @@ func (d Dialect) keys(x Index) string {
 // DDL returns the statement that creates an index while writes continue. That of MySQL fails if it cannot.
 func (d Dialect) DDL(x Index) string {
 	switch d {
-	case Postgres: // names are unique in a schema, so the server has to choose one
-		return "CREATE INDEX CONCURRENTLY ON " + d.Definition(x) + ";"
+	case Postgres: // without a name, a second run would create a second index
+		return "CREATE INDEX CONCURRENTLY " + d.quote(x.name()) + " ON " + d.Definition(x) + ";"
 	case MySQL:
 		return "ALTER TABLE " + d.table(x) + " ADD INDEX " + d.quote(x.name()) + " " + d.keys(x) + ", ALGORITHM=INPLACE, LOCK=NONE;"
 	}

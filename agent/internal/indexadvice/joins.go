@@ -22,8 +22,8 @@ func (q *Query) drivenJoins(r *Read) (all [][]catalog.Key) {
 		if !ok || !q.owns(r, p.Column) {
 			continue
 		}
-		own, _ := q.Structure.Resolve(p.Column, q.hasColumn)
-		partner, known := q.Structure.Resolve(p.Other, q.hasColumn) // a derived table is unknown, and usually short
+		own, _ := q.resolve(p.Column)
+		partner, known := q.resolve(p.Other) // a derived table is unknown, and usually short
 		if partner == own || known && !r.isRescanned() && !q.reachesFilter(partner, map[sqlshape.Table]bool{own: true}) {
 			continue
 		}
@@ -40,14 +40,14 @@ func (q *Query) drivenJoins(r *Read) (all [][]catalog.Key) {
 func (q *Query) reachesFilter(t sqlshape.Table, seen map[sqlshape.Table]bool) bool {
 	seen[t] = true
 	return slices.ContainsFunc(q.Structure.Predicates, func(p sqlshape.Predicate) bool {
-		own, _ := q.Structure.Resolve(p.Column, q.hasColumn)
+		own, _ := q.resolve(p.Column)
 		if p.Operator != sqlshape.Join {
 			return own == t && !p.Alternative && slices.ContainsFunc(q.Reads, func(r Read) bool {
 				key, ok := q.keyOf(&r, p.Column)
 				return ok && r.isNamedBy(t) && !isFlag(r.Table, key)
 			})
 		}
-		partner, _ := q.Structure.Resolve(p.Other, q.hasColumn)
+		partner, _ := q.resolve(p.Other)
 		if partner == t {
 			own, partner = partner, own
 		}

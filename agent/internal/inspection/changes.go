@@ -31,7 +31,16 @@ func (r *record) log(group string, now time.Time, lines []string) {
 	for _, text := range lines {
 		r.Changes = append(r.Changes, &agentpb.InspectionChange{Time: timestamppb.New(now), Group: group, Text: text})
 	}
-	r.Changes = r.Changes[max(0, len(r.Changes)-maxChanges):]
+	if excess := len(r.Changes) - maxChanges; excess > 0 {
+		r.Lost = r.Changes[excess-1].GetTime().AsTime()
+		r.Changes = r.Changes[excess:]
+	}
+}
+
+// addCoverage tells a reply how much is known of the changes since a time.
+func (r *record) addCoverage(reply *agentpb.InspectReply, since time.Time) {
+	reply.KnownSince = timestamppb.New(slices.MaxFunc([]time.Time{r.Created, r.Lost}, time.Time.Compare))
+	reply.ChangesLost = r.Lost.After(since)
 }
 
 // takeSettings describes the settings that have another value than at the previous reading.

@@ -2,6 +2,7 @@ package inspection
 
 import (
 	"log/slog"
+	"os"
 	"testing"
 	"time"
 
@@ -33,4 +34,21 @@ func TestCompatRecord(t *testing.T) {
 		require.NotEmpty(t, x.Indexes)
 		require.NotEmpty(t, x.Settings)
 	})
+}
+
+func TestCompatRecordsOfARealNode(t *testing.T) {
+	dir := compat.Copy(t, "../../testdata/release-v0.8.0/cluster")
+	stopped := time.Date(2027, time.January, 5, 17, 54, 22, 78878401, time.UTC)
+	for _, id := range []string{"default/orders-0/main", "default/orders-1/main", "default/orders-2/main"} {
+		x := newInstance(&Config{StateDir: dir, Log: slog.Default()}, id, stopped)
+		x.load()
+		require.NotEmpty(t, x.Result.GetChecks(), id)
+
+		stored, err := os.ReadFile(x.path())
+		require.NoError(t, err)
+
+		loaded := x.record
+		loaded.Access = x.logins.export()
+		compat.Whole(t, stored, loaded)
+	}
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -15,9 +17,11 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/internal/catalog"
 	"github.com/mooring-dev/mooring/agent/internal/dbconn"
 	"github.com/mooring-dev/mooring/agent/internal/format"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/rules"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -140,6 +144,19 @@ func (x *instance) release() {
 	x.busy = false
 }
 
+// runSafely lets a parser that fails on a reply or a text cost only this reading.
+func (x *instance) runSafely(job func()) {
+	var err error
+	defer x.locked(func() {
+		if err != nil {
+			x.notBefore, x.nextPoll = time.Now().Add(retryAfter), time.Now().Add(deniedPause)
+			x.finish(err.Error())
+		}
+	})
+	defer panics.Recover(&err)
+	job()
+}
+
 func (x *instance) isGone(now time.Time) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -186,6 +203,7 @@ func (x *instance) reply(r *agentpb.InspectRequest) *agentpb.InspectReply {
 	reply := proto.CloneOf(x.Result)
 	reply.Running = x.finished != nil
 	since := cmp.Or(r.GetChangesSince(), reply.GetPrevious(), reply.GetTime()).AsTime()
+	x.addCoverage(reply, since)
 	for _, c := range x.Changes {
 		if c.GetTime().AsTime().After(since) {
 			reply.Changes = append(reply.Changes, c)
@@ -208,7 +226,7 @@ func removeTexts(reply *agentpb.InspectReply) {
 // read also returns the probe's account.
 func (x *instance) read(ctx context.Context, in *state.Instance, p *agentpb.InspectionPolicy, brief bool) (*catalog.Facts, string, error) {
 	var own string
-	survey := catalog.Survey{Brief: brief, MoreSettings: slices.Sorted(maps.Keys(p.GetExpectedSettings()))}
+	survey := catalog.Survey{Budget: x.cfg.Budgets.Of(x.id), Brief: brief, MoreSettings: slices.Sorted(maps.Keys(p.GetExpectedSettings()))}
 	survey.Dial = func(database string) (dbconn.Conn, error) {
 		c, user, err := x.cfg.Dial(ctx, in, database)
 		own = cmp.Or(user, own)
@@ -230,16 +248,25 @@ func (x *instance) poll(ctx context.Context, in *state.InstanceStatus) {
 	x.mu.Unlock()
 	facts, _, err := x.read(ctx, &in.Instance, policy, true)
 
-	x.mu.Lock()
-	now := time.Now()
-	if x.nextPoll = now.Add(pollEvery); err == nil {
-		x.takeBrief(facts, now)
-	}
-	due := now.After(x.nextSave)
-	x.mu.Unlock()
+	var due bool
+	x.locked(func() {
+		now := time.Now()
+		x.nextPoll = now.Add(pollEvery)
+		if err == nil {
+			x.takeBrief(facts, now)
+		}
+		due = now.After(x.nextSave)
+	})
 	if due {
 		x.save()
 	}
+}
+
+// locked releases mu even after a panic, because the tick needs it.
+func (x *instance) locked(f func()) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	f()
 }
 
 // takeBrief requires mu.
@@ -260,14 +287,17 @@ func (x *instance) inspect(ctx context.Context, in *state.InstanceStatus) {
 	x.mu.Lock()
 	start, policy, basis, requested := time.Now(), x.policy, x.declared, x.requested
 	x.requested = false
-	x.workload.sample(in, policy, start)
 	x.mu.Unlock()
+	x.locked(func() { x.workload.sample(in, policy, start) })
 	facts, own, err := x.read(reading, &in.Instance, policy, false)
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		x.notBefore, x.nextPoll = time.Now().Add(retryAfter), time.Now().Add(pollEvery)
-		x.finish("the agent cannot log in: " + format.OneLine(err))
+		if _, declined := errors.AsType[*budget.Declined](err); !declined {
+			err = fmt.Errorf("the agent cannot log in: %w", err)
+		}
+		x.finish(format.OneLine(err))
 		return
 	}
 
@@ -280,11 +310,11 @@ func (x *instance) inspect(ctx context.Context, in *state.InstanceStatus) {
 		Time: timestamppb.New(input.Now), Version: facts.Version, Checks: rules.Judge(input), Settings: sharedSettings(in, facts),
 	}
 
-	x.mu.Lock()
-	x.takeResult(result, facts, requested)
-	x.Basis, x.notBefore = basis, time.Now().Add(time.Since(start))
-	x.finish("")
-	x.mu.Unlock()
+	x.locked(func() {
+		x.takeResult(result, facts, requested)
+		x.Basis, x.notBefore = basis, time.Now().Add(time.Since(start))
+		x.finish("")
+	})
 	x.save()
 }
 

@@ -33,6 +33,8 @@ type record struct {
 	Result  *agentpb.InspectReply       `json:"result,omitempty"`
 	Basis   basis                       `json:"basis"`
 	Changes []*agentpb.InspectionChange `json:"changes,omitempty"`
+	// Lost is the time up to which changes were lost, to a corrupt file or to the limit of their number.
+	Lost time.Time `json:"lost,omitzero"`
 	// Settings and Accounts have the latest reading. Indexes is by the hash of the name.
 	Settings map[string]string   `json:"settings,omitempty"`
 	Accounts map[string]string   `json:"accounts,omitempty"`
@@ -60,11 +62,15 @@ func (x *instance) load() {
 		if err == nil {
 			err = json.Unmarshal(data, &stored)
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		damaged := err != nil && !errors.Is(err, fs.ErrNotExist)
+		if damaged {
 			x.cfg.Log.Warn("cannot load the last inspection", "component", "inspection", "instance", x.id, "err", err)
 		}
 		x.mu.Lock()
 		defer x.mu.Unlock()
+		if damaged {
+			x.Lost = x.Created
+		}
 		if x.restored = true; err == nil && stored.Access != nil {
 			x.logins.restore(stored.Access, x.policy, stored.Watched)
 			stored.Access, stored.Watched = nil, x.Watched

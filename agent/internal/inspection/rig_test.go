@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
+	"github.com/mooring-dev/mooring/agent/internal/dbconn"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -30,18 +32,29 @@ type node struct {
 
 func instanceOf(engine state.Engine) state.InstanceStatus {
 	return state.InstanceStatus{
-		Instance:   state.Instance{ID: testID, Engine: engine, Declared: &state.Declared{Probe: state.ProbeSpec{Inspect: true}}},
-		Resources:  state.Resources{MemoryLimitBytes: 1 << 30},
-		Active:     &state.Active{Up: new(true), Role: state.RolePrimary},
+		Instance:  state.Instance{ID: testID, Engine: engine, Declared: &state.Declared{Probe: state.ProbeSpec{Inspect: true}}},
+		Resources: state.Resources{MemoryLimitBytes: 1 << 30},
+		Active: &state.Active{
+			Up: new(true), Role: state.RolePrimary, Supplies: []state.Supply{{Kind: state.SupplyConnections, Used: 1, Limit: 100}},
+		},
 		Statements: &state.Statements{Digests: []state.Digest{{ID: state.DigestNone}}},
 	}
 }
 
 func startNode(t *testing.T, engine state.Engine, dir string, dial Dial) *node {
-	n := &node{t: t, in: instanceOf(engine), Tracker: New(Config{
-		StateDir: cmp.Or(dir, t.TempDir()), Dial: dial, Log: slog.Default(),
+	n := &node{t: t, in: instanceOf(engine)}
+	budgets := &budget.Ledger{Latest: n.snapshot}
+	n.Tracker = New(Config{
+		StateDir: cmp.Or(dir, t.TempDir()), Log: slog.Default(), Budgets: budgets,
+		Dial: func(ctx context.Context, in *state.Instance, database string) (_ dbconn.Conn, user string, _ error) {
+			c, err := dbconn.Charged(ctx, budgets.Of(in.ID), func() (c dbconn.Conn, err error) {
+				c, user, err = dial(ctx, in, database)
+				return c, err
+			})
+			return c, user, err
+		},
 		Plan: func(string, string) *agentpb.ExecutionPlan { return nil },
-	})}
+	})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.Update(ctx, n.snapshot())
 	var ticks sync.WaitGroup

@@ -18,6 +18,9 @@ import (
 
 const largeTables, largeAccounts = 10_000, 1_000
 
+// largeLimit is a memory limit whose share lets MariaDB open all tables.
+const largeLimit = 16 << 30
+
 // latencies sends a lookup every two milliseconds until done is closed.
 func latencies(t *testing.T, client *active.Session, done <-chan struct{}) (all []time.Duration) {
 	for {
@@ -57,6 +60,7 @@ func (s *server) compareLatency(client *active.Session) {
 	}
 	before := idle()
 	s.track()
+	s.set(setting{limit: largeLimit})
 	var reply *agentpb.InspectReply
 	done, start := make(chan struct{}), time.Now()
 	go func() {

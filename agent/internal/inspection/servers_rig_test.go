@@ -31,7 +31,7 @@ import (
 const (
 	loopback = "127.0.0.1"
 	// password is that of the shipped scripts. secret is in the places that Mooring must not read.
-	password, secret = "choose one", "s3cr3t-value"
+	password, secret = "own secret", "s3cr3t-value"
 )
 
 // server is a real server on loopback, with a Tracker that logs in as mooring.
@@ -173,7 +173,7 @@ func (s *server) split(script string) (commands [][]string) {
 func (s *server) grant(name string) {
 	text, err := os.ReadFile("../../../deploy/probes/" + name)
 	require.NoError(s.t, err)
-	script := strings.ReplaceAll(string(text), "mooring@localhost", "mooring@'127.0.0.1'")
+	script := strings.NewReplacer("mooring@localhost", "mooring@`127.0.0.1`", "choose one", password).Replace(string(text))
 	if s.engine == state.MariaDB {
 		script = strings.Replace(script, "GRANT REPLICATION CLIENT", "GRANT REPLICA MONITOR", 1)
 	}

@@ -109,13 +109,21 @@ func startPostgres(t *testing.T, args ...string) (s *server, setRules func(strin
 	return s, setRules
 }
 
+// awaitArchive has PostgreSQL archive a segment.
+func (s *server) awaitArchive() {
+	s.run(s.t, `SET statement_timeout = '1min'; SELECT pg_create_restore_point('test'); SELECT pg_switch_wal()`)
+	s.run(s.t, `DO 'BEGIN WHILE (SELECT archived_count FROM pg_stat_archiver) = 0 LOOP
+		PERFORM pg_sleep(0.1), pg_stat_clear_snapshot(); END LOOP; END'`)
+}
+
 func TestOnPostgreSQL(t *testing.T) {
 	s, setRules := startPostgres(t, "archive_mode=on")
 	inPostgres := s.admin
 	s.loginAsAdmin("postgres", "", "shop")
 	inShop := s.admin
-	s.run(t, "SET statement_timeout = 0; ALTER SYSTEM SET archive_command = 'true "+secret+"'")
+	s.run(t, "SET statement_timeout = 0; ALTER SYSTEM SET archive_command = 'cp %p archived # "+secret+"'")
 	setRules("")
+	s.awaitArchive()
 	s.track()
 	s.requireDefaults(nil, []string{"no-password", "unused-allowlist", "log-archiving"})
 	require.Contains(t, checkOf(t, s.inspect(), "no-password").Remedy, "mooring.client_rules, as in deploy/probes/inspection/postgresql.sql")
@@ -144,8 +152,8 @@ func TestOnPostgreSQL(t *testing.T) {
 		{check: "expected-settings", object: "log_temp_files", setting: expecting("log_temp_files", "10MB")},
 		{check: "expected-settings", object: "checkpoint_timeout", setting: expecting("checkpoint_timeout", "600s")},
 		{check: "no-password", object: "host all all 10.0.0.0/8 trust", action: rule("host all all 10.0.0.0/8 trust"), repair: rule("")},
-		s.superuser("boss", "CREATE ROLE dba SUPERUSER; CREATE USER boss PASSWORD 'choose one' IN ROLE dba", "REVOKE dba FROM boss"),
-		s.newNetwork("app", "CREATE USER app PASSWORD 'choose one'"),
+		s.superuser("boss", "CREATE ROLE dba SUPERUSER; CREATE USER boss PASSWORD 'own secret' IN ROLE dba", "REVOKE dba FROM boss"),
+		s.newNetwork("app", "CREATE USER app PASSWORD 'own secret'"),
 		{
 			check: "unused-accounts", object: `o"ld`, setting: soon, sql: `CREATE USER "o""ld"; DROP USER boss`, innocent: []string{"app"},
 			action: func(t *testing.T) { s.connect(t, "app", "127.8.0.1") },
@@ -209,10 +217,16 @@ func TestOnPostgreSQL(t *testing.T) {
 			sql: "CREATE VIEW v AS SELECT 1", innocent: []string{"shop.public.pg_stat_statements"},
 		},
 		{
-			check: "log-archiving", object: "archiver", fix: "ALTER SYSTEM SET archive_command = 'true'" + reload + "; SELECT pg_switch_wal()",
-			sql: "ALTER SYSTEM SET archive_command = 'false'" + reload + "; SELECT pg_sleep(0.2); SELECT pg_switch_wal()",
+			check: "log-archiving", object: "archiver", fix: "ALTER SYSTEM SET archive_command = 'cp %p archived'" + reload + "; SELECT pg_switch_wal()",
+			sql: "ALTER SYSTEM SET archive_command = 'false %p'" + reload + "; SELECT pg_sleep(0.2); SELECT pg_switch_wal()",
 		},
 	})
+	for _, command := range []string{"/bin/true", "cd .", "true %p", "exit 0 # %p", "true || cp %p archived", "cp %p /dev/null"} {
+		s.violate([]violation{{
+			check: "log-archiving", object: "archiver", sql: "ALTER SYSTEM SET archive_command = '" + command + "'" + reload,
+			fix: "ALTER SYSTEM SET archive_command = 'test -f %p && cp %p archived 2>/dev/null'" + reload,
+		}})
+	}
 
 	t.Run("a locked table does not stop the inspection", func(t *testing.T) {
 		s.run(t, "INSERT INTO t SELECT i, i, '', i FROM generate_series(1, 20000) i"+flush+"; BEGIN; LOCK TABLE t")
@@ -226,13 +240,14 @@ func TestOnPostgreSQL(t *testing.T) {
 
 // The settings, roles and client rules are those that CloudNativePG gives a new Cluster, apart from paths and TLS.
 func TestOnDefaultsOfCloudNativePG(t *testing.T) {
-	s, setRules := startPostgres(t, "archive_mode=on", "archive_command=true", "archive_timeout=5min", "full_page_writes=on",
+	s, setRules := startPostgres(t, "archive_mode=on", "archive_command=cp %p archived", "archive_timeout=5min", "full_page_writes=on",
 		"max_parallel_workers=32", "max_worker_processes=32", "max_replication_slots=32", "wal_keep_size=512MB", "wal_level=logical",
 		"wal_log_hints=on", "wal_sender_timeout=5s", "wal_receiver_timeout=5s", "restart_after_crash=false",
 		"password_encryption=scram-sha-256")
 	s.grant("inspection/postgresql.sql")
-	s.run(t, `CREATE USER app PASSWORD 'choose one'; CREATE DATABASE app OWNER app; CREATE USER streaming_replica REPLICATION;
+	s.run(t, `CREATE USER app PASSWORD 'own secret'; CREATE DATABASE app OWNER app; CREATE USER streaming_replica REPLICATION;
 		CREATE USER cnpg_metrics_exporter`)
+	s.awaitArchive()
 	setRules(`local all cnpg_metrics_exporter peer map=cnpg_metrics_exporter
 local all all peer map=local
 hostssl postgres streaming_replica all cert map=cnpg_streaming_replica
@@ -263,7 +278,7 @@ func startMariaDB(t *testing.T, args ...string) *server {
 	s := newServer(t, state.MariaDB, process, err)
 	s.loginAsAdmin("root", "", "")
 	// The session keeps all privileges, and the next logins are checked.
-	s.run(t, "FLUSH PRIVILEGES; CREATE USER admin@'127.0.0.1' IDENTIFIED BY 'choose one'; GRANT ALL ON *.* TO admin@'127.0.0.1' WITH GRANT OPTION")
+	s.run(t, "FLUSH PRIVILEGES; CREATE USER admin@'127.0.0.1' IDENTIFIED BY 'own secret'; GRANT ALL ON *.* TO admin@'127.0.0.1' WITH GRANT OPTION")
 	require.NoError(t, s.admin.Close())
 	s.loginAsAdmin("admin", password, "")
 	s.run(t, "SET max_statement_time = 0")
@@ -301,12 +316,12 @@ func (s *server) likeMySQL() []violation {
 			sql: "CREATE USER 'o`pen'@'10.%'; CREATE USER locked ACCOUNT LOCK; CREATE ROLE reader",
 		},
 		s.superuser("boss@127.7.%",
-			"CREATE ROLE "+role+"; GRANT ALL ON *.* TO "+role+"; CREATE USER boss@'127.7.%' IDENTIFIED BY 'choose one'; GRANT "+role+" TO boss@'127.7.%'",
+			"CREATE ROLE "+role+"; GRANT ALL ON *.* TO "+role+"; CREATE USER boss@'127.7.%' IDENTIFIED BY 'own secret'; GRANT "+role+" TO boss@'127.7.%'",
 			"REVOKE "+role+" FROM boss@'127.7.%'"),
-		s.newNetwork("app", "CREATE USER app@'127.%' IDENTIFIED BY 'choose one'"),
+		s.newNetwork("app", "CREATE USER app@'127.%' IDENTIFIED BY 'own secret'"),
 		{
 			check: "unused-accounts", object: "app@10.0.0.0/255.0.0.0", setting: soon, innocent: []string{"app@127.%", "locked@%"},
-			sql:    "DROP USER boss@'127.7.%', 'o`pen'@'10.%'; CREATE USER app@'10.0.0.0/255.0.0.0' IDENTIFIED BY 'choose one'",
+			sql:    "DROP USER boss@'127.7.%', 'o`pen'@'10.%'; CREATE USER app@'10.0.0.0/255.0.0.0' IDENTIFIED BY 'own secret'",
 			action: func(t *testing.T) { s.connect(t, "app", "127.8.0.1") },
 		},
 		{
@@ -431,11 +446,11 @@ func TestOnRedis(t *testing.T) {
 	process, err := dbserver.StartRedis(t.Context(), o)
 	s := newServer(t, state.Redis, process, err)
 	s.loginAsAdmin("default", "any", "")
-	s.run(t, `ACL SETUSER mooring on ">choose one" +auth +ping +role +info`)
+	s.run(t, `ACL SETUSER mooring on ">own secret" +auth +ping +role +info`)
 	s.track()
 	s.set(setting{policy: &policy{OperatorAccounts: []string{"default"}}})
-	require.Contains(t, checkOf(t, s.inspect(), "durability").Remedy, "+config|get, as in deploy/probes/inspection/redis.txt")
 	s.grant("inspection/redis.txt")
+	s.run(t, "ACL SETUSER mooring +config|get") // an administrator's own choice
 	// Debian's Redis has no password, and no maxmemory for the container's limit.
 	s.requireDefaults([]string{"memory-settings", "no-password"}, nil)
 	s.violate(s.withoutAdmin("default", []violation{
@@ -446,8 +461,8 @@ func TestOnRedis(t *testing.T) {
 		{check: "durability", object: "appendfsync", setting: important, sql: "CONFIG SET appendfsync no"},
 		{check: "replication-safety", object: "min-replicas-to-write", setting: setting{grade: state.GradeCore}},
 		{check: "expected-settings", object: "maxmemory-policy", setting: expecting("maxmemory-policy", "volatile-lru")},
-		s.superuser("boss", `ACL SETUSER boss on ">choose one" +@all ~*`, "ACL SETUSER boss -@admin"),
-		s.newNetwork("app", `ACL SETUSER app on ">choose one" +@read +ping +role +info`),
+		s.superuser("boss", `ACL SETUSER boss on ">own secret" +@all ~*`, "ACL SETUSER boss -@admin"),
+		s.newNetwork("app", `ACL SETUSER app on ">own secret" +@read +ping +role +info`),
 		{
 			check: "unused-accounts", object: "old", setting: soon, sql: "ACL SETUSER old on >x\nACL DELUSER boss", innocent: []string{"app"},
 			action: func(t *testing.T) { s.connect(t, "app", "127.8.0.1") },
@@ -456,14 +471,29 @@ func TestOnRedis(t *testing.T) {
 	s.requireNoSecrets()
 }
 
+func TestOnRedisWithTheShippedGrants(t *testing.T) {
+	process, err := dbserver.StartRedis(t.Context(), options(t, release))
+	s := newServer(t, state.Redis, process, err)
+	s.loginAsAdmin("default", "any", "")
+	s.run(t, `ACL SETUSER mooring on ">own secret" +auth +ping +role +info`)
+	s.grant("inspection/redis.txt")
+	s.track()
+
+	require.Contains(t, checkOf(t, s.inspect(), "durability").Remedy, "+config|get would also reveal passwords")
+	s.violate([]violation{{check: "memory-settings", object: "maxmemory", fix: "CONFIG SET maxmemory 100mb"}})
+}
+
 func TestOnMongoDB(t *testing.T) {
 	o := options(t, "")
 	process, err := dbserver.StartMongoDB(t.Context(), "8", o)
 	s := newServer(t, state.MongoDB, process, err)
 	require.NoError(t, dbserver.MakeMongoUser(process, "admin", password, "root"))
 	s.loginAsAdmin("admin", password, "")
-	s.run(t, `{"createUser": "mooring", "pwd": "choose one", "roles": ["clusterMonitor"]}`)
+	s.run(t, `{"createUser": "mooring", "pwd": "own secret", "roles": ["clusterMonitor"]}`)
 	s.grant("inspection/mongodb.js")
+	// An administrator's own choice.
+	s.run(t, `{"grantPrivilegesToRole": "mooringInspect", "privileges": [{"resource": {"cluster": true}, "actions": ["viewUser"]}, `+
+		`{"resource": {"db": "", "collection": ""}, "actions": ["viewUser"]}]}`)
 	s.track()
 	key := filepath.Join(o.Dir, "key")
 	require.NoError(t, os.WriteFile(key, []byte("c2VjcmV0IGtleQ"), 0o600))
@@ -490,8 +520,8 @@ func TestOnMongoDB(t *testing.T) {
 			sql: `{"setParameter": 1, "notablescan": true}`,
 		},
 		s.superuser("boss@admin", `{"createRole": "dba", "roles": ["root"], "privileges": []}`+"\n"+
-			`{"createUser": "boss", "pwd": "choose one", "roles": ["dba"]}`, `{"revokeRolesFromUser": "boss", "roles": ["dba"]}`),
-		s.newNetwork("app", `{"createUser": "app", "pwd": "choose one", "roles": []}`),
+			`{"createUser": "boss", "pwd": "own secret", "roles": ["dba"]}`, `{"revokeRolesFromUser": "boss", "roles": ["dba"]}`),
+		s.newNetwork("app", `{"createUser": "app", "pwd": "own secret", "roles": []}`),
 		{
 			check: "unused-accounts", object: "old@shop", setting: soon, fix: `{"dropUser": "old"` + inShop,
 			sql: `{"dropUser": "app"}` + "\n" + `{"dropUser": "boss"}` + "\n" + `{"createUser": "old", "pwd": "x", "roles": []` + inShop,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/internal/dbconn"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -32,6 +33,7 @@ type Dial func(ctx context.Context, in *state.Instance, database string) (c dbco
 type Config struct {
 	StateDir string
 	Dial     Dial
+	Budgets  *budget.Ledger
 	// Plan returns the current plan of a digest, or nil.
 	Plan func(id, digest string) *agentpb.ExecutionPlan
 	Log  *slog.Logger
@@ -113,7 +115,7 @@ func (t *Tracker) start(ctx context.Context, slots chan struct{}, x *instance, j
 		case slots <- struct{}{}:
 			defer func() { <-slots }()
 			x.load()
-			job()
+			x.runSafely(job)
 		case <-ctx.Done():
 		}
 	})

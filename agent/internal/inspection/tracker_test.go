@@ -18,6 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/internal/catalog"
 	"github.com/mooring-dev/mooring/agent/internal/dbconn"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/rules"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -219,4 +220,31 @@ func TestATransactionSumsItsWrites(t *testing.T) {
 	in.Statements.Digests = append(in.Statements.Digests, state.Digest{ID: state.DigestTLS, Duration: state.Distribution{Count: 1000}})
 	w.sample(&in, defaults, now)
 	require.NotNil(t, w.recent(defaults, now).Unread)
+}
+
+func TestAnInspectionLeavesTheLastConnectionToClients(t *testing.T) {
+	server := &fakeRedis{}
+	n := startNode(t, state.Redis, "", server.dial)
+	require.Empty(t, n.inspect().Unavailable)
+
+	n.mu.Lock()
+	n.in.Active = &state.Active{Up: new(true), Supplies: []state.Supply{{Kind: state.SupplyConnections, Used: 99, Limit: 100}}}
+	n.mu.Unlock()
+	logins := server.logins.Load()
+	require.Regexp(t, "^99 of the server's 100 connections are in use", n.inspect().Unavailable)
+	require.Equal(t, logins, server.logins.Load())
+}
+
+// brokenParser stands for a reply on which a parser fails.
+type brokenParser struct{ dbconn.Conn }
+
+func (brokenParser) Ask(...string) ([][]string, error) { panic("a bug") }
+
+func TestAFailingParserCostsOneReadingAndIsCounted(t *testing.T) {
+	before := panics.Count()
+	n := startNode(t, state.Redis, "", func(context.Context, *state.Instance, string) (dbconn.Conn, string, error) {
+		return brokenParser{&fakeRedis{}}, "mooring", nil
+	})
+	require.Contains(t, n.inspect().Unavailable, "internal error in a parser")
+	require.Greater(t, panics.Count(), before)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cgroup"
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
 	"github.com/mooring-dev/mooring/agent/journal"
 	"github.com/mooring-dev/mooring/agent/pods"
@@ -39,6 +40,7 @@ type fixture struct {
 	users    map[state.Device]string
 	units    map[string]uint64
 	passes   int
+	api      kubelet.APIServer
 }
 
 func newFixture(t testing.TB, h *host.Host, files cgroup.Files, pod string) *fixture {
@@ -70,6 +72,7 @@ func (f *fixture) restart() {
 	f.Manager = New(Config{
 		Host: f.host, Log: slog.New(slog.NewTextHandler(f.t.Output(), nil)), Files: f.files, Journal: f.journal,
 		Executor: f.faults, Policy: f, Faults: f, Volumes: f, Systemd: f,
+		Kubelet:   kubelet.NewMonitor(f.host, f.api, slog.New(slog.DiscardHandler)),
 		StaleUnit: func(string) bool { return false },
 		Resizing:  func(string) bool { return false }, Pods: func() []pods.Running { return f.running },
 	})

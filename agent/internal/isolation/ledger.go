@@ -20,6 +20,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/format"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/neighbor"
 	"github.com/mooring-dev/mooring/agent/internal/writer"
 )
@@ -59,6 +60,7 @@ type ledger struct {
 	host      *host.Host
 	executor  *change.Executor
 	systemd   Systemd
+	kubelet   *kubelet.Monitor
 	conflicts map[string]*writer.Conflict
 	failures  map[string]failure
 }
@@ -271,7 +273,8 @@ func (l *ledger) restore(e *entry) error {
 	if err != nil || f.CgroupID != e.CgroupID {
 		return err
 	}
-	if f.New = e.Original; e.Millicores > 0 {
+	f.New = e.Original
+	if e.Millicores > 0 && !l.kubelet.MayReport(kubelet.ContainerWeight) { // a resize would have scaled the weight
 		weight := l.host.Cgroups().ResizedWeight(e.Cgroup, int64(number(e.Original)), e.Millicores, l.millicores(e.setting))
 		f.New = strconv.FormatInt(weight, 10)
 	}

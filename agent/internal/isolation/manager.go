@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/format"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/neighbor"
 	"github.com/mooring-dev/mooring/agent/internal/recording"
 	"github.com/mooring-dev/mooring/agent/internal/runqueue"
@@ -57,6 +58,7 @@ type Config struct {
 	Faults   writer.Faults
 	Volumes  Volumes
 	Systemd  Systemd
+	Kubelet  *kubelet.Monitor
 	Resizing func(instance string) bool
 	// StaleUnit reports that systemd has yet to record a resize, which Systemd.Set would therefore revert.
 	StaleUnit func(instance string) bool
@@ -99,7 +101,7 @@ func New(c Config) *Manager {
 		return change.NewExecutor(map[change.Class]change.Handler{change.File: c.Files}, c.Journal, c.Executor)
 	}
 	l := &ledger{
-		host: c.Host, executor: executor(), systemd: c.Systemd,
+		host: c.Host, executor: executor(), systemd: c.Systemd, kubelet: c.Kubelet,
 		conflicts: map[string]*writer.Conflict{}, failures: map[string]failure{},
 	}
 	m := &Manager{cfg: c, loadErr: l.load(), skipped: map[string]state.Interval{}}

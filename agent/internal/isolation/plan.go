@@ -63,6 +63,8 @@ type goal struct {
 	settings  []setting
 	// problem explains why it has no settings, or what they do not cover.
 	problem string
+	// undecided is true if the settings must neither be applied nor restored yet.
+	undecided bool
 }
 
 // planner derives goals. It has no side effects.
@@ -71,6 +73,8 @@ type planner struct {
 	version int
 	// hasGuaranteed is true if the node runs a Guaranteed pod.
 	hasGuaranteed bool
+	// weightReported is true if the kubelet may report a pod's weight as its request, and kubeletUnknown if its version is unknown.
+	weightReported, kubeletUnknown bool
 }
 
 func (p planner) plan(all []database) (goals []goal) {
@@ -149,6 +153,14 @@ func (p planner) cpuWeight(db database, t treatment) (g goal) {
 	if p.version == 1 {
 		s.File, s.Value = "cpu.shares", fmt.Sprint(t.cpuShares)
 	}
+	if p.weightReported && p.kubeletUnknown {
+		return goal{settings: []setting{s}, undecided: true, problem: "the weight is not changed until the agent knows the kubelet's version"}
+	}
+	if p.weightReported {
+		return goal{problem: "from Kubernetes 1.36, the kubelet would report the weight as the pod's CPU request: " +
+			"remove CPU from the pool's protect list, and use CPU requests or dedicated cores"}
+	}
+
 	if db.grade == state.GradeLongTail {
 		s.direction = -1
 	} else if p.hasGuaranteed && !cgroup.Guaranteed(s.Cgroup) {

@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 	"github.com/mooring-dev/mooring/agent/internal/format"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/internal/neighbor"
 	"github.com/mooring-dev/mooring/agent/internal/writer"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -69,6 +70,8 @@ func (e *enforcer) enforce(snap *state.Snapshot) *settingsResult {
 	e.node.refresh(snap)
 	all, paused := e.inspect(snap, rules, declared)
 	p := planner{rules: rules, version: e.Host.Cgroups().Version(), hasGuaranteed: e.node.hasGuaranteed()}
+	p.weightReported = e.Kubelet.MayReport(kubelet.PodWeight)
+	p.kubeletUnknown = e.Kubelet.MinorVersion() == 0
 	result := &settingsResult{pool: rules.NodePool, byPod: map[string]state.Isolation{}}
 	result.err = errors.Join(e.applyGoals(p.plan(all), paused), e.applyEgress(paused))
 	for uid, t := range e.tenants {
@@ -177,7 +180,11 @@ func (e *enforcer) applyGoals(goals []goal, paused map[string]bool) error {
 	keep := map[string]bool{}
 	for _, g := range goals {
 		var err error
-		if !paused[g.pod] {
+		switch {
+		case paused[g.pod]:
+		case g.undecided:
+			e.tenants[g.pod].report(g.name, false, g.problem)
+		default:
 			err = e.ledger.enforce(g, e.enforced)
 			e.tenants[g.pod].report(g.name, err == nil && len(g.settings) > 0, g.problem, format.OneLine(err))
 		}

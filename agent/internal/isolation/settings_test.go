@@ -72,6 +72,40 @@ func TestARestoredWeightMatchesTheCurrentSize(t *testing.T) {
 	}
 }
 
+// underKubelet restarts the agent on a node whose kubelet resizes pods. With "", the API server has not answered.
+func (f *fixture) underKubelet(version string) {
+	f.api = nodetest.APIServer{}
+	if version != "" {
+		f.api = nodetest.APIServer{Kubelet: version, ServesResize: new(true)}
+	}
+	f.restart()
+}
+
+func TestAWeightThatTheKubeletReportsStaysAtTheRequest(t *testing.T) {
+	for grade, weight := range map[state.Grade]string{state.GradeCore: "10000", state.GradeImportant: "2500", state.GradeLongTail: "10"} {
+		f := onFakeNode(t, t.TempDir(), "CPU", "Memory")
+		f.rules.Grades["db"] = grade
+
+		f.underKubelet("")
+		require.Contains(t, f.apply(), "the kubelet's version")
+		require.Equal(t, "39", f.read(fakePod, "cpu.weight"))
+
+		f.underKubelet("v1.35.1")
+		require.Empty(t, f.apply())
+		require.Equal(t, weight, f.read(fakePod, "cpu.weight"))
+
+		f.underKubelet("")
+		f.apply()
+		require.Equal(t, weight, f.read(fakePod, "cpu.weight"), "an outage of the API server removes no protection")
+
+		f.write(fakePod, "cpu.max", "200000 100000") // a resize that bypasses the kubelet keeps the request
+		f.underKubelet("v1.37.2")
+		require.Regexp(t, "^CPU protection: .* as the pod's CPU request.*$", f.apply())
+		require.Equal(t, "39", f.read(fakePod, "cpu.weight"))
+		require.EqualValues(t, 39, f.units["poddb CPUWeight"])
+	}
+}
+
 func TestTheLowestGradeNeverGainsWeight(t *testing.T) {
 	f := onFakeNode(t, t.TempDir(), "CPU")
 	f.write(fakePod, "cpu.weight", "4")

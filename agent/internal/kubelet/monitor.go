@@ -107,12 +107,6 @@ func (mo *Monitor) LimitsWriter() string {
 	return WriterAgent
 }
 
-// MayReportWeights reports whether the kubelet may turn CPU weights into requests in a pod's status. One that resizes
-// pods does so for the container's shares in the runtime, and in newer versions for the pod's cgroup
-// (convertContainerStatusResources and convertToAPIPodLevelResourcesStatus in pkg/kubelet). After each restart it admits
-// all pods again by the larger of spec and status, and fails those that no longer fit.
-func (mo *Monitor) MayReportWeights() bool { return mo.api != nil && mo.LimitsWriter() != WriterAgent }
-
 // CheckPinLasts rejects a pin that the kubelet would overwrite within seconds.
 func (mo *Monitor) CheckPinLasts(in *state.Instance) error {
 	k := mo.State()

@@ -44,7 +44,7 @@ type moveRecord struct {
 	Err    string `json:"err,omitempty"`
 	// Failed holds the instances whose last move failed or was rejected, by ID.
 	Failed map[string]failure `json:"failed,omitempty"`
-	// Pace is the rate of the last large migration, in bytes per second. Only older releases read it.
+	// Pace is the rate of the last large migration, in bytes per second. It is stored, but not used.
 	Pace int64 `json:"pace,omitempty"`
 	// Slowdown is how many times longer migrations take on this machine than their pages and processes explain.
 	Slowdown float64 `json:"slowdown,omitempty"`

@@ -37,8 +37,7 @@ type pin struct {
 	Divided bool `json:"divided,omitempty"`
 	// Unfinished is the target node of an unfinished memory migration. A restarted agent resumes it.
 	Unfinished *int `json:"unfinished,omitempty"`
-	// UnfinishedOn replaces Unfinished if there are several target nodes. Older agents ignore this field
-	// and leave the pin unchanged.
+	// UnfinishedOn replaces Unfinished if there are several target nodes.
 	UnfinishedOn []int `json:"unfinishedOn,omitempty"`
 	// Home lists the last nodes of an instance whose policy allows several. A restarted agent keeps it
 	// there.
@@ -96,7 +95,7 @@ func (p *pin) inherited() (byHand bool, cores numa.Cores) {
 }
 
 // inferNodes fills in a missing On from the current cpuset, and reports whether it did. On is missing in
-// records of older releases, and for containers that were created with their placement.
+// some stored records, and for containers that were created with their placement.
 func (p *pin) inferNodes() bool {
 	if p.requestedNodes().Len() > 0 {
 		return false

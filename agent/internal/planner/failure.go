@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/mooring-dev/mooring/agent/active"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 )
 
 // Kind says when another attempt can succeed.
@@ -24,7 +25,7 @@ const (
 	Permanent
 )
 
-// Failure says why a statement has no plan, and what to do. It contains no text from the server.
+// Failure says why a statement has no plan, and what to do. It contains no text from the server, except for names.
 type Failure struct {
 	Reason string
 	Kind   Kind
@@ -34,6 +35,7 @@ func (f *Failure) Error() string { return f.Reason }
 
 var (
 	errMalformed = &Failure{Reason: "the server's reply cannot be read"}
+	errTooLarge  = &Failure{Reason: "the plan is too large: the server's reply exceeds 1 MiB"}
 	errNoText    = &Failure{Reason: "the agent has only a shortened text of the statement, and the server's views have no " +
 		"complete one: see the limits in docs/plans.md", Kind: Lasting}
 	errLocked = &Failure{Reason: "one of its tables is locked, as by DDL, and Mooring does not wait: see the blockers in sessions",
@@ -56,11 +58,16 @@ var byCode = map[string]*Failure{
 	"error 1105": {Reason: "the server has failed without a specific error (error 1105): see its log", Kind: Passing},
 }
 
+func isDeclined(err error) bool {
+	_, ok := errors.AsType[*budget.Declined](err)
+	return ok
+}
+
 func serverFailure(err error) *active.Failure {
 	if f, ok := errors.AsType[*active.Failure](err); ok {
 		return f
 	}
-	return &active.Failure{Reason: active.ReasonError, Detail: err.Error(), Answered: true}
+	return &active.Failure{Reason: active.ReasonError, Detail: err.Error(), Answered: !isDeclined(err)}
 }
 
 func failureOf(err error) *Failure {
@@ -68,6 +75,10 @@ func failureOf(err error) *Failure {
 		return f
 	}
 	switch f := serverFailure(err); {
+	case isDeclined(err):
+		return &Failure{Reason: err.Error(), Kind: Unreachable}
+	case f.Detail == active.ErrReplyTooLarge.Detail:
+		return errTooLarge
 	case byCode[f.Detail] != nil:
 		return byCode[f.Detail]
 	case f.Reason == active.ReasonDenied:
@@ -86,6 +97,8 @@ func failureOf(err error) *Failure {
 func loginFailure(database string, err error) *Failure {
 	f := serverFailure(err)
 	switch {
+	case isDeclined(err):
+		return failureOf(err)
 	case f.Reason == active.ReasonBusy:
 		return &Failure{"no connection is free for plans (" + f.Detail + "): check the account's connection limit", Unreachable}
 	case database != "" && (f.Reason == active.ReasonDenied || f.Reason == active.ReasonSchema || f.Reason == active.ReasonAuth):

@@ -18,15 +18,22 @@ import (
 type mysql struct {
 	*session
 	maria bool
+	// superuser is true if the account has SUPER, and executes if it may run a stored function of a user.
+	superuser, executes bool
 }
 
 const (
-	mysqlVersion = `/* mooring */ SELECT VERSION()`
+	// The account cannot run a function that it does not see.
+	mysqlFeatures = `/* mooring */ SELECT VERSION(), EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES
+WHERE PRIVILEGE_TYPE = 'SUPER' AND REPLACE(GRANTEE, '''', '') = CURRENT_USER()),
+EXISTS (SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_TYPE = 'FUNCTION' AND ROUTINE_SCHEMA NOT IN ('sys', 'mooring'))`
 	// At this level, a read takes no row locks and keeps no old versions.
 	mysqlRestrict  = `/* mooring */ SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED, READ ONLY`
 	mysqlVariables = `SHOW /* mooring */ SESSION VARIABLES WHERE Variable_name IN ('%s')`
 	mysqlFunctions = `/* mooring */ SELECT ROUTINE_NAME FROM information_schema.ROUTINES
 WHERE ROUTINE_TYPE = 'FUNCTION' AND LOWER(ROUTINE_NAME) IN (?%s) LIMIT 1`
+	mysqlViews = `/* mooring */ SELECT TABLE_NAME FROM information_schema.TABLES
+WHERE LOWER(TABLE_NAME) IN (''%s) AND TABLE_TYPE = 'VIEW' LIMIT 1`
 	mysqlRunning = `/* mooring */ SELECT INFO, DB, ID FROM information_schema.PROCESSLIST
 WHERE ID <> CONNECTION_ID() AND LENGTH(INFO) < 16384 AND LOWER(INFO) REGEXP ? ORDER BY TIME DESC LIMIT 50`
 	// The server shortens both texts to the limit.
@@ -57,14 +64,18 @@ var harmful = []string{
 var errCalls = &Failure{Reason: "it calls a stored function or one with side effects, which EXPLAIN could run: " +
 	"its plan is available only while a call is running"}
 
+var errSuperuser = &Failure{Reason: "the probe's account has SUPER, and Mooring does not plan with it: " +
+	"use the account of deploy/probes/mysql.sql", Kind: Denied}
+
 func quoteMySQL(parts ...string) string { return sqlshape.Quote(sqltext.MySQL, parts...) }
 
 func (m *mysql) restrict() error {
-	rows, err := m.Ask(mysqlVersion)
+	rows, err := m.Ask(mysqlFeatures)
 	if err != nil {
 		return err
 	}
 	m.maria = strings.Contains(rows[0][0], "MariaDB")
+	m.superuser, m.executes = rows[0][1] != "0", rows[0][2] != "0"
 	if _, err = m.Ask(mysqlRestrict); err != nil {
 		return err
 	}
@@ -101,7 +112,7 @@ func (m *mysql) plan(s Statement) (*draft, error) {
 		return nil, err
 	}
 	root, err := m.estimate(d)
-	if err != nil && (errors.Is(err, errCalls) || failureOf(err) == errDenied || failureOf(err) == errNoTable) {
+	if err != nil && (errors.Is(err, errCalls) || errors.Is(err, errSuperuser) || failureOf(err) == errDenied || failureOf(err) == errNoTable) {
 		if running := m.running(d, s); running != nil {
 			root, err, d.basis = running, nil, agentpb.BasisExecuted
 		}
@@ -168,13 +179,32 @@ func (m *mysql) enter(d *draft) error {
 	return err
 }
 
+// checkViews rejects a statement in which a view could call a stored function with the account's privileges.
+func (m *mysql) checkViews(d *draft) error {
+	if !m.executes {
+		return nil
+	}
+	names := slices.Compact(slices.Sorted(slices.Values(d.statement.Query.Names())))
+	rows, err := m.Ask(append([]string{fmt.Sprintf(mysqlViews, strings.Repeat(", ?", len(names)))}, names...)...)
+	if len(rows) > 0 {
+		return errCalls
+	}
+	return err
+}
+
 // estimate runs EXPLAIN. The row of a sample's unique key may be gone, and the server then gives no plan, so the
 // second attempt uses stand-ins.
 func (m *mysql) estimate(d *draft) (root *node, _ error) {
 	if len(d.statement.Query.List) == 0 {
 		return nil, nil
 	}
+	if m.superuser {
+		return nil, errSuperuser
+	}
 	if err := m.enter(d); err != nil {
+		return nil, err
+	}
+	if err := m.checkViews(d); err != nil {
 		return nil, err
 	}
 	safe, changed := d.statement.Query, false

@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/internal/catalog"
@@ -33,6 +34,13 @@ const maxTables = 24
 
 // Dial logs in to a database, or to that of the active probe if the name is empty.
 type Dial func(database string) (dbconn.Conn, error)
+
+// Budget is the part of budget.Budget that estimates need. The connections of Dial charge it.
+type Budget interface {
+	Afford(estimate time.Duration) error
+	Memory() int64
+	Headroom() int64
+}
 
 // Statement is what the agent knows about a digest.
 type Statement struct {
@@ -69,6 +77,8 @@ type draft struct {
 	// trial is nil without hypothetical indexes, and noTrial then says how to get them.
 	trial   indexadvice.Trial
 	noTrial string
+	// trialTime is the estimate for one trial, or 0 before the first.
+	trialTime time.Duration
 }
 
 // Planner plans statements on one server, with at most one connection. It is not safe for concurrent use.
@@ -79,11 +89,11 @@ type Planner struct {
 }
 
 // Supports reports whether the statements of an engine can be planned.
-func Supports(e state.Engine) bool { return New(e, nil) != nil }
+func Supports(e state.Engine) bool { return New(e, nil, nil) != nil }
 
 // New returns nil for an engine without plans. It does not connect yet.
-func New(e state.Engine, dial Dial) *Planner {
-	s := &session{dial: dial}
+func New(e state.Engine, b Budget, dial Dial) *Planner {
+	s := &session{dial: dial, budget: b}
 	switch e {
 	case state.PostgreSQL:
 		s.reader = catalog.Postgres{Querier: s}
@@ -104,13 +114,7 @@ func New(e state.Engine, dial Dial) *Planner {
 func (p *Planner) Close() { p.session.close() }
 
 // Plan returns the plan of a statement, and index advice if advise is true. Its errors are of type *Failure.
-func (p *Planner) Plan(s Statement, advise bool) (_ *Result, err error) {
-	defer func() {
-		if recover() != nil { // the driver, or a reply with too few columns
-			p.Close()
-			err = errMalformed
-		}
-	}()
+func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 	d, err := p.engine.plan(s)
 	if err != nil {
 		return nil, failureOf(err)
@@ -124,8 +128,11 @@ func (p *Planner) Plan(s Statement, advise bool) (_ *Result, err error) {
 		r.Query.Structure, r.Query.Reads = d.statement.Query.Structure(), d.reads(d.statement.Query.Dialect, r.Tables)
 	}
 	r.Plan = &agentpb.ExecutionPlan{Basis: d.basis, Database: d.database, Root: d.root, Fingerprint: fingerprint(d.root)}
+	if r.Query.Generic && slices.ContainsFunc(r.Tables, func(t *catalog.Table) bool { return t.Parent != "" }) {
+		r.Notes = append(r.Notes, "without values, the plan has every partition: a call reads only those that its values select")
+	}
 	if advise {
-		r.advise(d)
+		r.advise(d, p.session.budget)
 	}
 	return r, nil
 }
@@ -147,12 +154,30 @@ func (p *Planner) readTables(root *agentpb.PlanNode) (tables []*catalog.Table, _
 	return tables, nil
 }
 
-func (r *Result) advise(d *draft) {
+// affordableTrials declines a trial unless the budget has time for all that are expected to remain.
+func (d *draft) affordableTrials(b Budget, expected int) indexadvice.Trial {
+	return func(indexes []indexadvice.Index) (float64, error) {
+		if err := b.Afford(time.Duration(max(1, expected)) * d.trialTime); err != nil {
+			return 0, &Failure{Reason: "its trials would exceed Mooring's share of the server's time or memory"}
+		}
+		start := time.Now()
+		cost, err := d.trial(indexes)
+		d.trialTime = time.Since(start)
+		expected--
+		return cost, err
+	}
+}
+
+func (r *Result) advise(d *draft, b Budget) {
+	if err := r.Query.CheckSize(); err != nil {
+		r.Notes = append(r.Notes, err.Error())
+		return
+	}
 	r.Advice = r.Query.Suggest()
 	unconfirmed := d.noTrial
 	if d.trial != nil {
 		unconfirmed = ""
-		if confirmed, err := r.Query.Confirm(d.trial); err != nil {
+		if confirmed, err := r.Query.Confirm(d.affordableTrials(b, r.Query.Trials())); err != nil {
 			unconfirmed = "the advice cannot be confirmed: " + failureOf(err).Error()
 		} else {
 			r.Advice = confirmed

@@ -174,7 +174,7 @@ func TestPostgreSQL(t *testing.T) {
 		},
 		{
 			name: "names on another search path", sql: `SELECT * FROM "账户 ""x""" WHERE "客户<b>" = 73519`,
-			plan: `Seq Scan on 账户 "x" \[客户<b>\]`, advice: `^CREATE INDEX CONCURRENTLY ON "银行"."账户 ""x""" \("客户<b>"\);$`,
+			plan: `Seq Scan on 账户 "x" \[客户<b>\]`, advice: `^CREATE INDEX CONCURRENTLY "账户 ""x""_客户<b>_idx" ON "银行"."账户 ""x""" \("客户<b>"\);$`,
 		},
 		{
 			name: "partitions", sql: "SELECT * FROM events WHERE kind = $1 AND day < $2", basis: generic,
@@ -200,7 +200,7 @@ func TestPostgreSQL(t *testing.T) {
 	s.run(t, `GRANT USAGE ON SCHEMA "银行" TO mooring_planner; GRANT SELECT ON ALL TABLES IN SCHEMA "银行" TO mooring_planner`)
 	t.Run("function that reads a table", func(t *testing.T) {
 		const sql = "SELECT * FROM tiny WHERE id = length(table_to_xml('orders', true, true, '')::text)"
-		s.check(t, []planCase{{name: "rejected", sql: sql, failure: "0A000"}})
+		s.check(t, []planCase{{name: "rejected", sql: sql, failure: `could run "table_to_xml"`}})
 	})
 	t.Run("helper", func(t *testing.T) { s.check(t, append(portable(true), own...)) })
 	t.Run("write inside WITH", func(t *testing.T) {
@@ -210,13 +210,61 @@ func TestPostgreSQL(t *testing.T) {
 			{name: "granted", sql: sql, before: "GRANT INSERT, DELETE ON orders, tiny TO mooring_planner", plan: "^Insert on tiny.*Delete on orders"},
 		})
 	})
-	s.run(t, "DROP FUNCTION mooring.explain")
-	t.Run("no grants", func(t *testing.T) {
-		s.check(t, []planCase{{name: "scan", sql: byCustomer, failure: "deploy/probes/plans"}})
+	t.Run("budget", func(t *testing.T) { checkBudget(t, s) })
+	t.Run("privileges", func(t *testing.T) {
+		const calls = "SELECT * FROM tiny WHERE id = count_call()"
+		s.check(t, []planCase{
+			{
+				name: "untrusted function", before: "CREATE ROLE analyst; ALTER FUNCTION count_call OWNER TO analyst", sql: calls,
+				failure: `"function public.count_call()" of the untrusted role "analyst"`,
+			},
+			{name: "trusted function", before: "GRANT mooring_trusted TO analyst", sql: calls, plan: "Seq Scan on tiny"},
+			{
+				name: "superuser", before: "ALTER ROLE mooring_planner SUPERUSER", after: "ALTER ROLE mooring_planner NOSUPERUSER",
+				sql: byCustomer, failure: "attributes or roles",
+			},
+			{
+				name: "schema of a user", before: "ALTER SCHEMA mooring OWNER TO analyst", after: "ALTER SCHEMA mooring OWNER TO postgres",
+				sql: byCustomer, failure: "deploy/probes/plans",
+			},
+			{
+				name: "earlier function", sql: byCustomer, failure: "deploy/probes/plans",
+				before: `DROP FUNCTION mooring.explain; GRANT pg_read_all_data TO mooring;
+CREATE FUNCTION mooring.explain(text, text, text[]) RETURNS json LANGUAGE sql SECURITY DEFINER AS 'SELECT NULL::json';
+ALTER FUNCTION mooring.explain OWNER TO mooring_planner`,
+			},
+		})
 	})
-	s.run(t, "GRANT pg_read_all_data TO mooring")
-	t.Run("direct", func(t *testing.T) { s.check(t, append(portable(true), own...)) })
 	s.requireUnchanged(t)
+}
+
+func checkBudget(t *testing.T, s *server) {
+	const depth = 200
+	nested := "SELECT 1 FROM tiny WHERE id = " + strings.Repeat("(SELECT max(id) FROM tiny WHERE id = ", depth) + "7" + strings.Repeat(")", depth)
+	s.check(t, []planCase{
+		{name: "deep plan", sql: nested, plan: "Further operators"},
+		{
+			name: "large plan", sql: "SELECT * FROM texts", failure: "the plan is too large: the server's reply",
+			before: "CREATE VIEW texts AS SELECT repeat('x', 2000000) FROM tiny",
+		},
+		{
+			name: "locks", sql: "SELECT * FROM parts WHERE id = $1", failure: "more than 512 tables, partitions and indexes",
+			before: `CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY LIST (id);
+DO $$ BEGIN FOR i IN 1..300 LOOP EXECUTE format('CREATE TABLE part%s PARTITION OF parts FOR VALUES IN (%1$s)', i); END LOOP; END $$`,
+		},
+		{name: "one partition", sql: "SELECT * FROM part7 WHERE id = $1", plan: "on part7"},
+	})
+
+	s.allowance = allowance{memory: 2 * relationBytes}
+	s.check(t, []planCase{{name: "memory", sql: byCustomer, failure: "share of the server's memory"}})
+	s.allowance = allowance{memory: 20 << 20}
+	s.check(t, []planCase{
+		{name: "memory for subqueries", sql: nested, failure: "its subqueries would exceed"},
+		{name: "memory for each use", sql: strings.Repeat("SELECT id FROM orders UNION ", 600) + "SELECT 1", failure: "more than 4 tables"},
+	})
+	s.allowance = allowance{spent: true}
+	s.check(t, []planCase{{name: "trials", sql: byCustomer, advice: "customer_id", note: "cannot be confirmed: its trials would exceed"}})
+	s.allowance = allowance{}
 }
 
 var mysqlFamily = []planCase{
@@ -263,7 +311,12 @@ func checkMySQL(t *testing.T, s *server) {
 		{name: "function", sql: calls, before: "GRANT EXECUTE ON shop.* TO mooring@localhost", failure: "stored function"},
 		{
 			name: "function in a view", before: "CREATE VIEW calling AS " + calls, sql: "SELECT * FROM calling",
-			failure: "would write",
+			failure: "stored function", after: "REVOKE EXECUTE ON shop.* FROM mooring@localhost",
+		},
+		{name: "function in a view without a grant", sql: "SELECT * FROM calling", failure: "would write"},
+		{
+			name: "superuser", sql: byCustomer, failure: "has SUPER",
+			before: "GRANT SUPER ON *.* TO mooring@localhost", after: "REVOKE SUPER ON *.* FROM mooring@localhost",
 		},
 		{
 			name: "slow subquery in a view", sql: "SELECT /*+ MAX_EXECUTION_TIME(60000) */ * FROM slow", failure: slowView, advice: ".*",

@@ -7,21 +7,25 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/internal/catalog"
 	"github.com/mooring-dev/mooring/agent/internal/indexadvice"
 	"github.com/mooring-dev/mooring/agent/internal/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sqltext"
 )
 
-// postgres plans in the statement's database, and through mooring.explain where that exists.
+// postgres plans in the statement's database, through mooring.explain. That function has a role of its own, and first
+// checks what the statement can reach.
 type postgres struct {
 	*session
-	// These describe the current database. hypoPG and statements are the quoted schemas of the extensions, or "".
-	name, defaultPath  string
-	hypoPG, statements string
-	helper             bool
+	// These describe the current database.
+	name, defaultPath string
+	hypoPG, helper    bool
+	// locks is how many a plan may hold.
+	locks int64
 }
 
 const (
@@ -29,28 +33,28 @@ const (
 	postgresRestrict = `/* mooring */ SELECT pg_catalog.set_config(name, value, false)
 FROM (VALUES ('default_transaction_read_only', 'on'), ('lock_timeout', '100ms'), ('search_path', 'pg_catalog'), ('jit', 'off'),
 ('client_encoding', 'UTF8'), ('plan_cache_mode', 'force_generic_plan')) s (name, value) JOIN pg_catalog.pg_settings USING (name)`
+	// Any user who may create a schema could have made a function of that name. An earlier version has three arguments.
 	postgresFeatures = `/* mooring */ SELECT current_database(), (SELECT reset_val FROM pg_settings WHERE name = 'search_path'),
-(SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'hypopg'),
-(SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pg_stat_statements'
-AND current_setting('pg_stat_statements.max', true) IS NOT NULL),
-EXISTS (SELECT FROM pg_proc WHERE proname = 'explain' AND pronamespace = to_regnamespace('mooring')
-AND has_schema_privilege(pronamespace, 'USAGE') AND has_function_privilege(oid, 'EXECUTE'))`
+EXISTS (SELECT FROM pg_extension WHERE extname = 'hypopg'),
+EXISTS (SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace JOIN pg_roles r ON r.oid = nspowner
+WHERE nspname = 'mooring' AND rolsuper AND proname = 'explain' AND oidvectortypes(proargtypes) = 'text, text, text[], integer'
+AND prosecdef AND proowner = to_regrole('mooring_planner')
+AND has_schema_privilege(n.oid, 'USAGE') AND has_function_privilege(p.oid, 'EXECUTE')),
+current_setting('max_locks_per_transaction')::bigint * current_setting('max_connections')::int,
+(SELECT count(*) FROM pg_locks WHERE NOT fastpath AND mode <> 'SIReadLock')`
 	postgresBusyDatabases = `/* mooring */ SELECT datname FROM pg_stat_activity JOIN pg_database d USING (datname)
 WHERE datname <> current_database() AND has_database_privilege(d.oid, 'CONNECT') GROUP BY 1 ORDER BY count(*) DESC, 1 LIMIT 4`
 	// The most specific setting comes first.
 	postgresUserPath = `/* mooring */ SELECT substr(s, length('search_path=') + 1) FROM pg_db_role_setting, unnest(setconfig) s
 WHERE s LIKE 'search\_path=%' AND setrole = (SELECT oid FROM pg_roles WHERE rolname = $1)
 AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) ORDER BY setdatabase DESC LIMIT 1`
-	postgresCountedTexts = `/* mooring */ SELECT query, datname FROM %s.pg_stat_statements JOIN pg_database d ON d.oid = dbid
-WHERE query ~* $1 AND length(query) < 16384 ORDER BY calls DESC LIMIT 50`
+	// pg_stat_statements has more, but loads all of its texts into memory.
 	postgresRecentTexts = `/* mooring */ SELECT DISTINCT query, datname FROM pg_stat_activity WHERE query ~* $1
 AND octet_length(query) < least(16384, pg_size_bytes(current_setting('track_activity_query_size')) - 4) LIMIT 50`
 
-	postgresHelper     = `/* mooring */ SELECT mooring.explain($1, $2, ARRAY(SELECT json_array_elements_text($3::json)))`
-	postgresSetPath    = `/* mooring */ SELECT set_config('search_path', $1, false), set_config('enable_partition_pruning', $2, false)`
-	postgresResetPath  = `/* mooring */ SELECT pg_catalog.set_config('search_path', 'pg_catalog', false)`
-	postgresHypothesis = `/* mooring */ SELECT %s.hypopg_create_index(ddl) FROM json_array_elements_text($1::json) ddl`
-	postgresExplain    = `/* mooring */ EXPLAIN (FORMAT JSON, VERBOSE) `
+	// The cast removes the indentation, which is most of a deep plan.
+	postgresHelper = `/* mooring */ SELECT mooring.explain($1::text, $2::text,
+ARRAY(SELECT json_array_elements_text($3::json)), $4::int)::jsonb`
 )
 
 func (p *postgres) use(database string) error {
@@ -62,11 +66,19 @@ func (p *postgres) use(database string) error {
 			return err
 		}
 		rows, err := p.Ask(postgresFeatures)
-		if err == nil {
-			row := rows[0]
-			p.name, p.defaultPath, p.hypoPG, p.statements, p.helper = row[0], row[1], row[2], row[3], row[4] == "t"
+		if err != nil {
+			return err
 		}
-		return err
+		if len(rows) != 1 || len(rows[0]) != 6 {
+			return errMalformed
+		}
+		row := rows[0]
+		p.name, p.defaultPath = row[0], row[1]
+		p.hypoPG, p.helper = row[2] == "t", row[3] == "t"
+		size, _ := strconv.ParseInt(row[4], 10, 32) // 0 allows no lock
+		used, _ := strconv.ParseInt(row[5], 10, 32)
+		p.locks = budget.Locks(size, used)
+		return nil
 	})
 }
 
@@ -90,15 +102,21 @@ func (p *postgres) plan(s Statement) (*draft, error) {
 		if query.parameters == 0 {
 			d.basis = agentpb.BasisSampled
 		}
-		plan, err := p.explain(query, path, nil)
+		relations, err := p.maxRelations(parsed.Query)
+		if err != nil {
+			return nil, err
+		}
+		start := time.Now()
+		plan, err := p.explain(query, path, relations, nil)
+		d.trialTime = time.Since(start)
 		if err != nil {
 			return nil, err
 		}
 		root = d.fromPostgres(plan, plan.TotalCost)
 		d.noTrial = "to confirm advice, install HypoPG and run CREATE EXTENSION hypopg in this database"
-		if p.hypoPG != "" {
+		if p.hypoPG {
 			d.trial = func(indexes []indexadvice.Index) (float64, error) {
-				plan, err := p.explain(query, path, indexes)
+				plan, err := p.explain(query, path, relations, indexes)
 				return plan.TotalCost, err
 			}
 		}
@@ -111,12 +129,7 @@ func (p *postgres) texts(pattern string) ([][]string, error) {
 	if err := p.use(""); err != nil {
 		return nil, err
 	}
-	rows, err := p.Ask(postgresRecentTexts, pattern)
-	if err != nil || p.statements == "" {
-		return rows, err
-	}
-	counted, _, err := p.optional(fmt.Sprintf(postgresCountedTexts, p.statements), pattern)
-	return append(rows, counted...), err
+	return p.Ask(postgresRecentTexts, pattern)
 }
 
 // locate connects to the statement's database, and finds its tables there. If the database is unknown, it takes the
@@ -220,7 +233,10 @@ func parameterized(query sqlshape.Tokens, s Statement) postgresQuery {
 	return postgresQuery{query.String(), len(numbers)}
 }
 
-func (p *postgres) explain(query postgresQuery, path []string, indexes []indexadvice.Index) (plan postgresNode, err error) {
+func (p *postgres) explain(query postgresQuery, path []string, relations int64, indexes []indexadvice.Index) (plan postgresNode, err error) {
+	if !p.helper {
+		return plan, errNoHelper
+	}
 	var quoted []string
 	for _, schema := range path {
 		quoted = append(quoted, quotePostgres(schema))
@@ -230,47 +246,18 @@ func (p *postgres) explain(query postgresQuery, path []string, indexes []indexad
 		statements = append(statements, "CREATE INDEX ON "+indexadvice.Postgres.Definition(x))
 	}
 	ddl, _ := json.Marshal(statements) // strings always encode
-	var rows [][]string
-	if p.helper {
-		rows, err = p.Ask(postgresHelper, query.text, strings.Join(quoted, ", "), string(ddl))
-	} else {
-		rows, err = p.explainDirectly(query, strings.Join(quoted, ", "), string(ddl))
-	}
+	rows, err := p.Ask(postgresHelper, query.text, strings.Join(quoted, ", "), string(ddl), strconv.FormatInt(relations, 10))
 	if err != nil {
 		return plan, err
+	}
+
+	var objection postgresObjection
+	if json.Unmarshal([]byte(rows[0][0]), &objection) == nil {
+		return plan, objection.failure(relations, relations == p.locks)
 	}
 	var plans []struct{ Plan postgresNode }
 	if json.Unmarshal([]byte(rows[0][0]), &plans) != nil || len(plans) == 0 {
 		return plan, errMalformed
 	}
 	return plans[0].Plan, nil
-}
-
-// explainDirectly does what mooring.explain does, with the account's own privileges.
-func (p *postgres) explainDirectly(query postgresQuery, path, ddl string) (rows [][]string, err error) {
-	defer func() {
-		// On the user's path, an overloaded function could replace a built-in one in the queries that follow.
-		if _, resetErr := p.Ask(postgresResetPath); resetErr != nil {
-			p.close()
-		}
-	}()
-	var steps [][]string
-	if p.hypoPG != "" {
-		steps = append(steps, []string{"/* mooring */ SELECT " + p.hypoPG + ".hypopg_reset()"},
-			[]string{fmt.Sprintf(postgresHypothesis, p.hypoPG), ddl})
-	}
-	// The NULLs that stand for parameters would prune all partitions.
-	steps = append(steps, []string{postgresSetPath, path, strconv.FormatBool(query.parameters == 0)})
-	if query.parameters == 0 {
-		steps = append(steps, []string{postgresExplain + query.text})
-	} else {
-		steps = append(steps, []string{"/* mooring */ DEALLOCATE ALL"}, []string{"/* mooring */ PREPARE mooring_plan AS " + query.text},
-			[]string{postgresExplain + "EXECUTE mooring_plan (NULL" + strings.Repeat(", NULL", query.parameters-1) + ")"})
-	}
-	for _, words := range steps {
-		if rows, err = p.Ask(words...); err != nil {
-			break
-		}
-	}
-	return rows, err
 }

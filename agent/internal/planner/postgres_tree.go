@@ -62,9 +62,13 @@ func (t *tree) fromPostgres(p postgresNode, cost float64) *node {
 	}
 
 	// A child's cost is that of one complete run. It can run many times, or be stopped by a limit.
+	var once float64
+	for _, child := range p.Plans {
+		once += child.TotalCost
+	}
 	costs, sum := make([]float64, len(p.Plans)), 0.0
 	for i, child := range p.Plans {
-		costs[i] = child.TotalCost * p.runsOf(i)
+		costs[i] = child.TotalCost * p.runsOf(i, once)
 		sum += costs[i]
 	}
 	scale := cost / max(p.TotalCost, sum, 1e-9)
@@ -75,15 +79,11 @@ func (t *tree) fromPostgres(p postgresNode, cost float64) *node {
 	return n
 }
 
-// runsOf estimates how often a node runs one of its children.
-func (p *postgresNode) runsOf(i int) float64 {
+// runsOf estimates how often a node runs one of its children. once is the cost of one run of each.
+func (p *postgresNode) runsOf(i int, once float64) float64 {
 	switch child := p.Plans[i]; {
 	case child.Relationship == "SubPlan":
-		var others float64
-		for _, sibling := range p.Plans {
-			others += sibling.TotalCost
-		}
-		return 1 + max(0, p.TotalCost-others)/max(child.TotalCost, 1)/2
+		return 1 + max(0, p.TotalCost-once)/max(child.TotalCost, 1)/2
 	case p.Type == "Nested Loop" && child.Relationship == "Inner" && i > 0 && child.Type != "Materialize":
 		return max(1, min(p.Plans[i-1].Rows, (p.TotalCost-p.Plans[i-1].TotalCost)/max(child.TotalCost, 1e-9)))
 	}

@@ -11,10 +11,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/active"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/internal/dbconn"
 	"github.com/mooring-dev/mooring/agent/internal/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sqltext"
@@ -38,6 +40,24 @@ type server struct {
 	answers map[string][]exchange
 	// admin is nil in a replay.
 	admin *active.Session
+	allowance
+}
+
+// allowance is a Budget that does not depend on the machine's speed.
+type allowance struct {
+	memory int64
+	spent  bool
+}
+
+func (a *allowance) Memory() int64 { return cmp.Or(a.memory, 1<<30) }
+
+func (a *allowance) Headroom() int64 { return a.Memory() }
+
+func (a *allowance) Afford(time.Duration) error {
+	if a.spent {
+		return &budget.Declined{}
+	}
+	return nil
 }
 
 func openServer(t *testing.T, name string, e state.Engine) *server {
@@ -103,7 +123,7 @@ func (s *server) setUp(t *testing.T) {
 	for _, path := range []string{"testdata/" + schema, "../../../deploy/probes/" + script, "../../../deploy/probes/plans/" + script} {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
-		s.run(t, string(text))
+		s.run(t, strings.ReplaceAll(string(text), "choose one", "own secret"))
 	}
 }
 
@@ -114,7 +134,7 @@ func (s *server) setUpMongoDB(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.admin.Close()) })
 	for _, command := range []string{
-		`{"createUser": "mooring", "pwd": "choose one", "roles": ["clusterMonitor"]}`,
+		`{"createUser": "mooring", "pwd": "own secret", "roles": ["clusterMonitor"]}`,
 		`{"insert": "carts", "documents": [{"owner": 1, "item": 1}]}`,
 		`{"createIndexes": "carts", "indexes": [{"key": {"owner": 1}, "name": "owner"}]}`,
 	} {
@@ -145,11 +165,11 @@ func (s *server) dialect() sqltext.Dialect {
 
 // planner fails the test if a request differs from the recorded one.
 func (s *server) planner(t *testing.T) *Planner {
-	p := New(s.engine, func(database string) (dbconn.Conn, error) {
+	p := New(s.engine, &s.allowance, func(database string) (dbconn.Conn, error) {
 		c := &conn{server: s, t: t, database: database}
 		if s.admin != nil {
 			var err error
-			c.live, err = s.login("mooring", "choose one", database)
+			c.live, err = s.login("mooring", "own secret", database)
 			require.NoError(t, err)
 		}
 		return c, nil

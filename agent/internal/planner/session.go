@@ -9,6 +9,7 @@ import (
 // session is the one connection of a Planner.
 type session struct {
 	dial   Dial
+	budget Budget
 	reader catalog.Reader
 
 	// conn is nil until connect has succeeded. database is the name that was passed to it.

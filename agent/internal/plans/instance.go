@@ -3,6 +3,7 @@ package plans
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/planner"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/agent/trend"
@@ -28,9 +30,9 @@ const (
 
 // instance has the plans of one server.
 type instance struct {
-	id, podUID         string
-	cfg                *Config
-	tracked, requested *rate.Limiter
+	id, podUID string
+	cfg        *Config
+	tracked    *rate.Limiter
 	// busy is held while the connection for plans may be open. It also guards restored.
 	busy     chan struct{}
 	restored bool
@@ -154,9 +156,12 @@ func (x *instance) round(ctx context.Context, in *state.InstanceStatus, step *tr
 	start, failures := time.Now(), 0
 	for _, j := range x.due(in, step, start) {
 		// Routine plans leave some of the rate to those that an incident needs.
-		reserve := float64(trackedBurst / 6)
+		reserve, serverTime := float64(trackedBurst/6), routineReserve
 		if j.reason >= changedSpeed {
-			reserve = 1
+			reserve, serverTime = 1, 0
+		}
+		if x.cfg.Budgets.Of(x.id).Afford(serverTime) != nil {
+			return
 		}
 		if x.tracked.Tokens() < reserve || time.Since(start) > roundTime || failures == maxFailures || ctx.Err() != nil {
 			return
@@ -185,7 +190,7 @@ func (x *instance) textOf(digest string) string {
 // plan updates an entry. The caller must hold busy.
 func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *planner.Failure {
 	one := x.cfg.Samples.Get(x.id, e.digest, time.Now())
-	result, err := p.Plan(planner.Statement{
+	result, err := planSafely(p, planner.Statement{
 		Normalized: x.textOf(e.digest), Sample: one.Text, Types: one.Types, Database: one.Database, User: one.User,
 	}, advise)
 
@@ -205,6 +210,18 @@ func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *p
 		x.changes = append(x.changes, state.Change{Time: now.Round(0), Kind: state.ChangePlan, Detail: "digest " + e.digest})
 	}
 	return nil
+}
+
+// planSafely lets a parser that fails on a text or a reply cost only this statement.
+func planSafely(p Planner, s planner.Statement, advise bool) (_ *planner.Result, err error) {
+	defer func() {
+		if errors.Is(err, panics.ErrRecovered) {
+			p.Close()
+			err = &planner.Failure{Reason: err.Error()}
+		}
+	}()
+	defer panics.Recover(&err)
+	return p.Plan(s, advise)
 }
 
 func (x *instance) failed(f *planner.Failure, now time.Time) {

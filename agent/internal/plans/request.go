@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/internal/catalog"
 	"github.com/mooring-dev/mooring/agent/internal/indexadvice"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -39,9 +40,8 @@ func (t *Tracker) Request(ctx context.Context, in *state.Instance, digest string
 	if reply.Unavailable = x.refresh(ctx, in, reply, refresh); reply.Text == "" && reply.Unavailable == "" {
 		reply.Unavailable = "the statement has not run recently, so the agent no longer has its text"
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	e := x.entries[digest]
+	entries := x.copyEntries()
+	e := entries[digest]
 	switch {
 	case e == nil && reply.Text == "":
 		return nil
@@ -51,9 +51,20 @@ func (t *Tracker) Request(ctx context.Context, in *state.Instance, digest string
 		reply.Unavailable = e.failure.Reason
 	}
 	if reply.Plans = e.plans; reply.Unavailable == "" && e.result != nil {
-		x.describe(e, in.Engine, reply)
+		x.describe(e, entries, in.Engine, reply)
 	}
 	return reply
+}
+
+// copyEntries lets a reply parse texts without mu, which the tick needs.
+func (x *instance) copyEntries() map[string]*entry {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	entries := make(map[string]*entry, len(x.entries))
+	for digest, e := range x.entries {
+		entries[digest] = new(*e)
+	}
+	return entries
 }
 
 // refresh plans a statement unless its entry is recent. It returns the reason if it had no turn.
@@ -80,8 +91,8 @@ func (x *instance) refresh(ctx context.Context, in *state.Instance, reply *agent
 	if !due {
 		return ""
 	}
-	if x.requested.Wait(ctx) != nil {
-		return busy
+	if err := x.cfg.Budgets.Of(x.id).Wait(ctx, 0); err != nil {
+		return err.Error()
 	}
 	// A user who stops waiting must not leave a failure behind. The connection has timeouts of its own.
 	p := x.cfg.Open(context.WithoutCancel(ctx), in)
@@ -90,8 +101,8 @@ func (x *instance) refresh(ctx context.Context, in *state.Instance, reply *agent
 	return ""
 }
 
-// describe adds the catalog and the advice. The caller must hold mu.
-func (x *instance) describe(e *entry, engine state.Engine, reply *agentpb.QueryPlanReply) {
+// describe adds the catalog and the advice.
+func (x *instance) describe(e *entry, entries map[string]*entry, engine state.Engine, reply *agentpb.QueryPlanReply) {
 	reply.Advice, reply.Notes = e.advice(), slices.Concat(e.result.Notes, e.staleTables())
 	if age := time.Since(e.sampled); age > oldSample && !e.sampled.IsZero() && e.result.Plan.Basis == agentpb.BasisSampled {
 		reply.Notes = append(reply.Notes, fmt.Sprintf("the values are those of a call %.0f hours ago", age.Hours()))
@@ -107,14 +118,14 @@ func (x *instance) describe(e *entry, engine state.Engine, reply *agentpb.QueryP
 	for _, d := range sum.Digests {
 		rates[d.ID] = sum.Rate(d.Calls)
 	}
-	digests := slices.Concat(slices.Collect(maps.Keys(rates)), slices.Collect(maps.Keys(x.entries)))
+	digests := slices.Concat(slices.Collect(maps.Keys(rates)), slices.Collect(maps.Keys(entries)))
 	slices.SortFunc(digests, func(a, b string) int { return cmp.Or(cmp.Compare(rates[b], rates[a]), cmp.Compare(a, b)) })
 	for _, digest := range slices.Compact(digests) {
 		text := x.textOf(digest)
 		listed := &agentpb.AffectedStatement{Digest: digest, Text: sqltext.Shorten(text, affectedText), CallsPerSecond: rates[digest]}
 		for i, a := range e.result.Advice {
 			message := reply.Advice[i]
-			if digest == e.digest || len(message.Helps) < maxAffected && x.entries[digest].benefits(e, a.Index) {
+			if digest == e.digest || len(message.Helps) < maxAffected && entries[digest].benefits(e, a.Index) {
 				message.Helps = append(message.Helps, listed)
 			}
 			if len(message.Writes) < maxAffected && maintains(engine, text, a.Index) {
@@ -130,6 +141,7 @@ func (e *entry) benefits(other *entry, x indexadvice.Index) bool {
 }
 
 func maintains(engine state.Engine, normalized string, x indexadvice.Index) bool {
+	defer panics.Recover(nil)
 	s, err := sqlshape.Parse(sqlshape.DialectOf(engine), normalized)
 	return err == nil && (s.Changes(x.Table.Schema, x.Table.Table, x.Columns()) ||
 		x.Table.Parent != "" && s.Changes(x.Table.Schema, x.Table.Parent, x.Columns()))

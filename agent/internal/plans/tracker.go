@@ -2,8 +2,8 @@
 //
 // A statement is planned when it is first seen, when its mean time doubles or halves, after DDL, while a finding names
 // it, and every few minutes while it is among the heaviest. A plan with another fingerprint is a change of the
-// instance. Each instance has at most one connection for plans, which is open only during a round. Rates are limited,
-// and a failure is remembered, so that a statement that cannot be planned does not fill the server's log.
+// instance. Each instance has at most one connection for plans, which is open only during a round. All work is within the
+// server's budget, and a failure is remembered, so that a statement that cannot be planned does not fill the server's log.
 package plans
 
 import (
@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/internal/planner"
 	"github.com/mooring-dev/mooring/agent/internal/sample"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -22,9 +23,10 @@ import (
 )
 
 const (
-	// These limit the plans of an instance that the agent makes by itself, and those that users request.
-	trackedEvery, trackedBurst     = 5 * time.Second, 30
-	requestedEvery, requestedBurst = 500 * time.Millisecond, 30
+	// These pace the plans of an instance that the agent makes by itself, each of which can be a login and a logged error.
+	trackedEvery, trackedBurst = 5 * time.Second, 30
+	// routineReserve is the server's time that routine plans leave to incidents and users.
+	routineReserve = time.Second
 	// maxRounds limits the instances that are planned concurrently, and roundTime how long one round starts new plans.
 	maxRounds, roundTime = 4, 5 * time.Second
 )
@@ -46,6 +48,7 @@ type Planner interface {
 type Config struct {
 	Samples *sample.Store
 	Steps   Steps
+	Budgets *budget.Ledger
 	// Text returns the normalized text of a digest, or "".
 	Text func(id, digest string) string
 	// Open returns a planner whose connection ends with ctx.
@@ -90,8 +93,7 @@ func (t *Tracker) track(in *state.Instance) *instance {
 	if x := t.instances[in.ID]; x == nil || x.podUID != in.PodUID {
 		t.instances[in.ID] = &instance{
 			id: in.ID, podUID: in.PodUID, cfg: &t.cfg, busy: make(chan struct{}, 1), entries: map[string]*entry{},
-			tracked:   rate.NewLimiter(rate.Every(trackedEvery), trackedBurst),
-			requested: rate.NewLimiter(rate.Every(requestedEvery), requestedBurst),
+			tracked: rate.NewLimiter(rate.Every(trackedEvery), trackedBurst),
 		}
 	}
 	return t.instances[in.ID]

@@ -11,8 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/internal/budget"
 	"github.com/mooring-dev/mooring/agent/internal/catalog"
 	"github.com/mooring-dev/mooring/agent/internal/indexadvice"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/planner"
 	"github.com/mooring-dev/mooring/agent/internal/sample"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -37,6 +39,10 @@ type rig struct {
 	mean          time.Duration
 	failure       *planner.Failure
 	attempts, all int
+	// cost is the server's time for each plan. A plan of lookup panics while broken is true.
+	budgets budget.Ledger
+	cost    time.Duration
+	broken  bool
 }
 
 func run(t *testing.T, test func(*rig)) {
@@ -52,6 +58,7 @@ func run(t *testing.T, test func(*rig)) {
 
 func (r *rig) restart() {
 	r.Tracker = New(Config{
+		Budgets: &r.budgets,
 		Samples: &r.samples, Steps: r, Text: func(_, digest string) string { return r.texts[digest] },
 		Open:   func(context.Context, *state.Instance) Planner { return r },
 		Stored: func(context.Context, string) []*agentpb.ExecutionPlan { return r.stored },
@@ -65,9 +72,13 @@ func (r *rig) Close()                                  {}
 
 func (r *rig) Plan(s planner.Statement, advise bool) (*planner.Result, error) {
 	r.all++
+	r.budgets.Of("db").Spend(r.cost)
 	result := &planner.Result{Plan: &agentpb.ExecutionPlan{Root: &agentpb.PlanNode{Operator: "Insert"}}}
 	if s.Normalized != r.texts[lookup] {
 		return result, nil
+	}
+	if r.broken {
+		panic("a bug")
 	}
 	if r.attempts++; r.failure != nil {
 		return nil, r.failure
@@ -115,7 +126,7 @@ func TestASlowerStatementShowsItsPlanBeforeAndAfter(t *testing.T) {
 		require.Equal(r.t, []state.Change{{Time: time.Now().Round(0), Kind: state.ChangePlan, Detail: "digest " + lookup}}, r.changes)
 		lines, ddl := r.Evidence("db", lookup, since)
 		require.Regexp(r.t, `^plan before: Index Scan on t\nplan since .*: Seq Scan on t\nmissing index \(a suggestion`, strings.Join(lines, "\n"))
-		require.Equal(r.t, `CREATE INDEX CONCURRENTLY ON "s"."t" ("a");`, ddl)
+		require.Equal(r.t, `CREATE INDEX CONCURRENTLY "t_a_idx" ON "s"."t" ("a");`, ddl)
 		advice := r.request(false).GetAdvice()[0]
 		require.Equal(r.t, []string{lookup, write}, []string{advice.GetHelps()[0].GetDigest(), advice.GetWrites()[0].GetDigest()})
 		require.Equal(r.t, 1.0, advice.GetWrites()[0].GetCallsPerSecond())
@@ -176,11 +187,36 @@ func TestRatesAreLimited(t *testing.T) {
 		r.pass(trend.Step)
 		require.Len(r.t, r.changes, 1, "routine plans must not delay that of an incident")
 
-		start := time.Now()
-		for range requestedBurst + 10 {
-			r.request(true)
-		}
-		require.Equal(r.t, 10*requestedEvery, time.Since(start))
 		require.Nil(r.t, r.Request(r.t.Context(), &r.in.Instance, "ffffffffffffffff", true))
+	})
+}
+
+func TestCostlyPlansStayWithinTheServersTime(t *testing.T) {
+	run(t, func(r *rig) {
+		r.cost = time.Second
+		for i := range 150 {
+			r.texts[fmt.Sprintf("1%015x", i)] = "select ?"
+		}
+		start := time.Now()
+		r.pass(time.Minute)
+		for range 20 {
+			require.Empty(r.t, r.request(true).GetUnavailable())
+		}
+		require.LessOrEqual(r.t, time.Duration(r.all)*r.cost, time.Since(start)/10+budget.Burst+r.cost)
+
+		ctx, cancel := context.WithTimeout(r.t.Context(), time.Second)
+		defer cancel()
+		require.Contains(r.t, r.Request(ctx, &r.in.Instance, lookup, true).GetUnavailable(), "share of the server's time")
+	})
+}
+
+func TestAFailingParserCostsOneStatementAndIsCounted(t *testing.T) {
+	run(t, func(r *rig) {
+		before := panics.Count()
+		r.broken = true
+		r.pass(10 * time.Minute)
+		require.Equal(r.t, before+1, panics.Count())
+		require.Contains(r.t, r.request(false).GetUnavailable(), "internal error in a parser")
+		require.NotNil(r.t, r.Current("db", write))
 	})
 }

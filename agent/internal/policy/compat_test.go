@@ -24,6 +24,9 @@ func TestCompatPolicyFiles(t *testing.T) {
 		d.Role, d.NUMA, d.Cores = "primary", "single-node", coresValues[len(coresValues)-1]
 		d.Probe.Secret, d.Probe.SocketUser, d.Probe.Read, d.Probe.WritePeriod = "orders-probe", "", time.Minute, time.Hour
 		d.Probe.Write, d.Probe.TLS, d.Statements.Audit = state.WriteReplicated, state.TLSVerifyCA, state.AuditAll
+		d.Statements.Tags = state.TagPolicy{Keys: "route", LeadingComment: "{system}|{code}"}
+		d.Statements.AuditRules = state.NewAuditRules(state.AuditRule{Name: "cards", Tables: []string{"billing.cards"}, Access: state.AuditRead})
+		d.Inspection = `{"expected_version":"16"}`
 		d.Limits = state.IOLimits{ReadIOPS: 100, WriteIOPS: 200, ReadBandwidth: 3e6, WriteBandwidth: 4e6, Egress: 5e6}
 		p.Isolation.Protect = []string{state.ProtectCPU, state.ProtectMemory, state.ProtectDisk}
 		p.Isolation.DiskIOPS, p.Isolation.DiskBandwidth = 3000, 125e6
@@ -40,7 +43,7 @@ func TestCompatPolicyFiles(t *testing.T) {
 	}, func(t *testing.T, dir string) {
 		p := compatPolicy(t, dir)
 		want := 2
-		if len(p.Gateways) > 0 { // since v0.7.0
+		if len(p.Gateways) > 0 { // the first fixture has none
 			want++
 		}
 		require.Len(t, p.Declared, want)
@@ -82,4 +85,11 @@ func TestCompatPolicyOfARealNode(t *testing.T) {
 	require.Equal(t, podUID, declared.PodUID)
 	require.Equal(t, 100*time.Millisecond, declared.Statements.Slow)
 	require.Equal(t, "postgres", compatSeen(t, dir)[podUID].Container)
+
+	dir = compat.Copy(t, "../../testdata/release-v0.8.0/cluster")
+	p := compatPolicy(t, dir)
+	require.Len(t, p.Declared, 3)
+	require.Empty(t, p.LeftOut)
+	require.Equal(t, "cards", p.Declared[0].Statements.AuditRules.List()[0].Name)
+	require.Len(t, compatSeen(t, dir), 3)
 }

@@ -73,6 +73,9 @@ type Declarations struct {
 	Isolation *state.IsolationRules
 	// Gateways can include pods that are not among Pods.
 	Gateways []state.GatewayTexts
+	// Conflicts and Unmatched have the node's other pods; see agentpb.Policy.
+	Conflicts []state.PodPolicies
+	Unmatched []string
 }
 
 // Open loads the saved policy and passes it to source, which is nil outside Kubernetes. The thresholds in defaults
@@ -102,6 +105,8 @@ func (st *Store) Set(ctx context.Context, all Declarations, dryRun bool) error {
 	next := &document{Digest: digest, Declared: slices.Clone(all.Pods), LeftOut: slices.Clone(all.Unread), Lines: all.Lines}
 	next.Isolation = all.Isolation
 	next.Gateways = slices.Clone(all.Gateways)
+	next.Conflicts = slices.Clone(all.Conflicts)
+	next.Unmatched = slices.Clone(all.Unmatched)
 	slices.SortFunc(next.Declared, func(x, y state.Declared) int { return strings.Compare(x.PodUID, y.PodUID) })
 	if err := next.check(); err != nil {
 		return reject.Invalid(fmt.Errorf("policy %q: %w", digest, err))
@@ -130,7 +135,9 @@ func (st *Store) Set(ctx context.Context, all Declarations, dryRun bool) error {
 	}
 	st.dirty = false
 	st.note.Store(nil)
-	st.log.Info("policy applied", "component", "agent", "digest", next.Digest, "instances", len(next.Declared))
+	if next.Digest != st.Digest() { // otherwise only Unmatched has changed
+		st.log.Info("policy applied", "component", "agent", "digest", next.Digest, "instances", len(next.Declared))
+	}
 	st.activate(next)
 	return nil
 }
@@ -147,6 +154,7 @@ func (st *Store) activate(p *document) {
 	}
 	st.changed.Store(true)
 	st.active.Store(p)
+	st.changed.Store(true) // again, if a scan has already ended and asked PoliciesOf
 }
 
 // load activates the saved policy. If the file is unreadable, load reports that and continues without a

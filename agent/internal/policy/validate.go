@@ -34,6 +34,8 @@ type document struct {
 	// Isolation is nil unless the NodePool has isolation settings.
 	Isolation *state.IsolationRules `json:"isolation,omitempty"`
 	Gateways  []state.GatewayTexts  `json:"gateways,omitempty"`
+	Conflicts []state.PodPolicies   `json:"conflicts,omitempty"`
+	Unmatched []string              `json:"unmatched,omitempty"`
 }
 
 // coresValues lists the core allocation modes that a policy can request.
@@ -49,7 +51,8 @@ func Ignored(d state.Declared, why error) string {
 
 func (p *document) equal(o *document) bool {
 	return p != nil && p.Digest == o.Digest && slices.Equal(p.Declared, o.Declared) && slices.Equal(p.LeftOut, o.LeftOut) && reflect.DeepEqual(p.Lines, o.Lines) &&
-		reflect.DeepEqual(p.Isolation, o.Isolation) && slices.Equal(p.Gateways, o.Gateways)
+		reflect.DeepEqual(p.Isolation, o.Isolation) && slices.Equal(p.Gateways, o.Gateways) &&
+		reflect.DeepEqual(p.Conflicts, o.Conflicts) && slices.Equal(p.Unmatched, o.Unmatched)
 }
 
 // notes returns up to maxIgnoredNotes messages about ignored declarations, and a count of the rest.

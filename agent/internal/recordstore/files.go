@@ -1,7 +1,6 @@
 package recordstore
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -13,11 +12,11 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
 const textsSuffix = ".texts"
-
-var errTruncated = errors.New("the file was removed or truncated")
 
 // name identifies a segment in its directory. start is in Unix microseconds.
 type name struct {
@@ -97,6 +96,8 @@ func (s *Store) writeAll(now time.Time) (err error) {
 func (s *Store) takeStock(now time.Time) map[string][]*segment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	maps.DeleteFunc(s.routines, func(_ string, x *routine) bool { return now.Sub(x.used).Abs() >= repeatPeriod })
+
 	due := map[string][]*segment{}
 	for dir, in := range s.instances {
 		if len(in.missed) > 0 && in.pending[gap] == 0 {
@@ -107,7 +108,7 @@ func (s *Store) takeStock(now time.Time) map[string][]*segment {
 		}
 		in.segments = slices.DeleteFunc(in.segments, func(x *segment) bool {
 			size := x.records.written + x.texts.written + int64(x.pendingBytes())
-			if size >= max(minSegmentBytes, s.maxShare()/segmentsPerShare) || !x.covers(now) {
+			if size >= min(max(minSegmentBytes, s.maxShare()/segmentsPerShare), maxSegmentBytes) || !x.covers(now) {
 				x.numbers = nil
 			}
 			if x.pendingBytes() > 0 {
@@ -123,9 +124,11 @@ func (s *Store) takeStock(now time.Time) map[string][]*segment {
 	return due
 }
 
-// write appends a frame to each file of a segment. Texts come first, so that a kill leaves no record without its text.
+// write appends frames to each file of a segment. Texts come first, so that a kill leaves no record without its text.
 func (s *Store) write(dir string, x *segment, now time.Time) error {
 	s.mu.Lock()
+	x.texts.room = 0
+	x.records.room = 0
 	texts, records := x.texts, x.records
 	s.mu.Unlock()
 	err := s.writePart(dir, x, &x.texts, texts, textsSuffix)
@@ -141,7 +144,7 @@ func (s *Store) write(dir string, x *segment, now time.Time) error {
 	in := s.instances[dir]
 	s.account(in, x.category, -x.pendingBytes())
 	x.numbers, x.records.pending, x.texts.pending = nil, nil, nil
-	in.miss(Gap{Kind: string(x.category), Reason: reasonDamaged, Since: time.UnixMicro(x.start), Until: now})
+	in.miss(Gap{Kind: string(x.category), Reason: agentpb.GapDamaged, Since: time.UnixMicro(x.start), Until: now})
 	return nil
 }
 
@@ -150,36 +153,20 @@ func (s *Store) writePart(dir string, x *segment, p *part, due part, suffix stri
 	if len(due.pending) == 0 {
 		return nil
 	}
-	data := frame(due.pending)
-	if err := appendAt(x.path(dir)+suffix, data, due.written); err != nil {
+
+	w := appendix{path: x.path(dir) + suffix, at: due.written, hasExtent: suffix == "", durable: x.category.isRare()}
+	size, err := w.write(due.pending)
+	if err != nil {
 		return fmt.Errorf("store records: %w", err)
 	}
-	s.use(dir, x.category, blocks(due.written+int64(len(data)))-blocks(due.written))
+	s.use(dir, x.category, blocks(size)-blocks(due.written))
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p.written += int64(len(data))
+	p.written = size
 	p.pending, x.longest = append([]byte(nil), p.pending[len(due.pending):]...), 0
 	s.account(s.instances[dir], x.category, -len(due.pending))
 	return nil
-}
-
-// appendAt leaves a file at its earlier size if it fails.
-func appendAt(path string, data []byte, size int64) error {
-	if size == 0 {
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			return err
-		}
-	} else if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() < size {
-		return errTruncated
-	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	if _, err = f.WriteAt(data, size); err != nil {
-		err = errors.Join(err, f.Truncate(size))
-	}
-	return errors.Join(err, f.Close())
 }
 
 // hideTexts removes the texts of the given instances, once each.
@@ -210,65 +197,4 @@ func (s *Store) removeTexts(dir string) error {
 		err = cmp.Or(err, s.remove(dir, n, textsSuffix))
 	}
 	return err
-}
-
-// view is a segment at one moment. A part that is not being written has a negative size.
-type view struct {
-	name
-	dir            string
-	records, texts part
-}
-
-// views returns the segments of an instance, newest first, and the gaps that have no record yet.
-func (s *Store) views(dir string, withDisk bool) (all []view, missed []Gap, err error) {
-	// Memory comes first, because a segment leaves it only once its files are complete.
-	byName := map[name]view{}
-	s.mu.Lock()
-	if in := s.instances[dir]; in != nil {
-		for _, x := range in.segments {
-			if withDisk || x.records.written == 0 {
-				byName[x.name] = view{x.name, dir, x.records, x.texts}
-			}
-		}
-		for _, g := range in.missed {
-			missed = append(missed, *g)
-		}
-	}
-	s.mu.Unlock()
-	if withDisk {
-		var stored []name
-		stored, err = listSegments(dir)
-		for _, n := range stored {
-			if _, ok := byName[n]; !ok {
-				byName[n] = storedView(dir, n)
-			}
-		}
-	}
-	return slices.SortedFunc(maps.Values(byName), func(a, b view) int { return compareNames(b.name, a.name) }), missed, err
-}
-
-func storedView(dir string, n name) view { return view{n, dir, part{written: -1}, part{written: -1}} }
-
-// read returns the payloads of a part. They are valid until the buffer is used again.
-func (p part) read(path string, buffer *bytes.Buffer) (all [][]byte, damaged bool, err error) {
-	if buffer.Reset(); p.written != 0 {
-		f, err := os.Open(path)
-		if err != nil {
-			return nil, false, ignoreMissing(err) // it was just removed
-		}
-		defer f.Close()
-		if _, err := buffer.ReadFrom(f); err != nil {
-			return nil, false, err
-		}
-	}
-	if p.written > int64(buffer.Len()) {
-		return nil, true, nil
-	}
-	if p.written > 0 {
-		buffer.Truncate(int(p.written))
-	}
-	if all, damaged = payloads(buffer.Bytes()); !damaged {
-		all = append(all, p.pending)
-	}
-	return all, damaged, nil
 }

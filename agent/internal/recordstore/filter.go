@@ -26,7 +26,8 @@ func newFilter(f *agentpb.RecordFilter) filter {
 	return filter{f, f.GetMinDuration().AsDuration().Microseconds(), network, port, trace}
 }
 
-func (f *filter) matchesStatement(s *statement, r *reader) bool {
+// matchesStatement returns the reason if it cannot tell, because the statement's tables are missing.
+func (f *filter) matchesStatement(s *statement, r *reader) (passes bool, lost string) {
 	isKind := func(kind string) bool { return kind == s.kind || kind == s.class || kind == kindDrop && s.drops }
 	switch rule := f.GetRule(); {
 	case len(f.GetKinds()) > 0 && !slices.ContainsFunc(f.GetKinds(), isKind),
@@ -34,22 +35,30 @@ func (f *filter) matchesStatement(s *statement, r *reader) bool {
 		f.GetCode() != "" && !strings.EqualFold(s.code, f.GetCode()),
 		rule == agentpb.AnyRule && s.rules == "",
 		rule != "" && rule != agentpb.AnyRule && !slices.Contains(s.rules.List(), rule):
-		return false
+		return false, ""
 	}
 	for name, value := range f.GetTags() {
 		if s.tags.Get(name) != value {
-			return false
+			return false, ""
 		}
 	}
 	if f.GetTable() == "" {
-		return true
+		return true, ""
 	}
-	for u := range r.textOf(s).tables.All() {
+
+	t, lost := r.textOf(s)
+	for u := range t.tables.All() {
 		if u.Matches(f.GetTable()) {
-			return true
+			return true, ""
 		}
 	}
-	return false
+
+	// A change that was stored while its text was hidden may concern any table.
+	if s.text == 0 && !r.noText && (s.drops || s.class == record.KindDDL) {
+		return false, agentpb.GapTextless
+	}
+
+	return false, lost
 }
 
 func (f *filter) matchesSession(s *session) bool {

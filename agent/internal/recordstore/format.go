@@ -3,7 +3,6 @@ package recordstore
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"hash/crc32"
 	"math"
 	"strconv"
 	"strings"
@@ -20,35 +19,15 @@ const (
 	statementEntry
 	sessionEntry
 	textEntry
+	positionEntry
+	extentEntry
 )
 
 const (
-	frameHeader = 8
 	// A stored trace context has the trace ID, the span ID and the flags. Its version is always 00.
 	traceIDBytes, spanIDBytes = 16, 8
 	traceBytes                = traceIDBytes + spanIDBytes + 1
 )
-
-func frame(payload []byte) []byte {
-	out := binary.LittleEndian.AppendUint32(make([]byte, 0, frameHeader+len(payload)), uint32(len(payload)))
-	return append(binary.LittleEndian.AppendUint32(out, crc32.ChecksumIEEE(payload)), payload...)
-}
-
-// payloads returns those of a file up to the first damaged frame. An incomplete last frame is a write in progress, or
-// one that a kill has ended, so it is no damage.
-func payloads(file []byte) (all [][]byte, damaged bool) {
-	for len(file) >= frameHeader {
-		size, sum := int(binary.LittleEndian.Uint32(file)), binary.LittleEndian.Uint32(file[4:])
-		if file = file[frameHeader:]; size > len(file) {
-			return all, size > maxPendingOfNode
-		}
-		if size == 0 || crc32.ChecksumIEEE(file[:size]) != sum {
-			return all, true
-		}
-		all, file = append(all, file[:size]), file[size:]
-	}
-	return all, false
-}
 
 func appendEntry(dst []byte, kind byte, content []byte) []byte {
 	return append(binary.AppendUvarint(append(dst, kind), uint64(len(content))), content...)
@@ -91,6 +70,11 @@ func (d *decoder) bytes() []byte {
 	content := (*d)[:size]
 	*d = (*d)[size:]
 	return content
+}
+
+func (d *decoder) entry() (kind uint64, content decoder) {
+	kind = d.number()
+	return kind, d.bytes()
 }
 
 func (d *decoder) strings(all ...*string) {
@@ -154,7 +138,7 @@ func splitPort(address string) (host string, port uint64) {
 }
 
 func joinPort(host string, port uint64) string {
-	if port == 0 {
+	if port == 0 || host == "" {
 		return host
 	}
 	return host + ":" + strconv.FormatUint(port, 10)

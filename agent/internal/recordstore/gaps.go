@@ -48,25 +48,65 @@ func gapOf(r record.Record) Gap {
 	return Gap{Kind: r.Class, Reason: r.Reason, Count: r.Rows, Since: r.Time.Add(-length), Until: r.Time}
 }
 
-// gapsWithin returns the gaps that overlap a period. It joins those of one cause that are close, so that they are few.
-func gapsWithin(all []Gap, since, until time.Time) (joined []Gap) {
+// gapList collects the gaps that overlap a period. It joins those of one cause that are close, so that they are few.
+type gapList struct {
+	since, until time.Time
+	all          []Gap
+}
+
+// maxGaps limits the gaps of a search. Only corrupt files can have so many causes.
+const maxGaps = 256
+
+func (l *gapList) add(g Gap) {
+	if g.Until.Before(l.since) || !g.Since.Before(l.until) {
+		return
+	}
+	if g.Count == 0 && g.Since.Before(l.since) {
+		g.Since = l.since
+	}
+	if g.Count == 0 && g.Until.After(l.until) {
+		g.Until = l.until
+	}
+
+	if n := len(l.all); n > 0 && l.areClose(l.all[n-1], g) {
+		l.all[n-1].join(g)
+		return
+	}
+	if len(l.all) >= 2*maxGaps {
+		l.all = l.list()
+	}
+	l.all = append(l.all, g)
+}
+
+func (l *gapList) areClose(a, b Gap) bool {
 	const maxOfCause = 5
-	all = slices.DeleteFunc(all, func(g Gap) bool { return g.Until.Before(since) || !g.Since.Before(until) })
-	slices.SortFunc(all, func(a, b Gap) int {
+	nearby := l.until.Sub(l.since) / maxOfCause
+	return a.Kind == b.Kind && a.Reason == b.Reason && b.Since.Sub(a.Until) <= nearby && a.Since.Sub(b.Until) <= nearby
+}
+
+// list returns the joined gaps, and invalidates l.all.
+func (l *gapList) list() []Gap {
+	slices.SortFunc(l.all, func(a, b Gap) int {
 		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Kind, b.Kind), a.Since.Compare(b.Since))
 	})
-	for _, g := range all {
-		if g.Count == 0 && g.Since.Before(since) {
-			g.Since = since
+
+	joined := l.all[:0]
+	for _, g := range l.all {
+		if len(joined) == 0 {
+			joined = append(joined, g)
+			continue
 		}
-		if n := len(joined); n > 0 {
-			last := &joined[n-1]
-			if last.Kind == g.Kind && last.Reason == g.Reason && g.Since.Sub(last.Until) <= until.Sub(since)/maxOfCause {
-				last.join(g)
-				continue
-			}
+
+		last := &joined[len(joined)-1]
+		switch {
+		case l.areClose(*last, g):
+			last.join(g)
+		case len(joined) >= maxGaps:
+			last.join(g)
+			last.Kind = ""
+		default:
+			joined = append(joined, g)
 		}
-		joined = append(joined, g)
 	}
 	return joined
 }

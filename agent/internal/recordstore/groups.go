@@ -14,41 +14,39 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// maxGroups limits the groups of a search. Further keys share one.
-const maxGroups = 2000
+const (
+	// These limit the groups of a search, and the bytes of their keys. Further keys share one group.
+	maxGroups, maxKeyBytes = 2000, 1 << 20
+	// These limit the distinct values that a search remembers, and their bytes.
+	maxValues, maxValueBytes = maxGroups * agentpb.MaxDimensions, 2 << 20
+)
 
-// groups sums up records. The zero value is ready for use.
+// valueID numbers a value of a dimension from 1. A value beyond the limits has 0.
+type valueID uint16
+
+// groupKey has a value for each dimension. The group of the keys beyond the limits has the zero value.
+type groupKey [agentpb.MaxDimensions]valueID
+
+// groups sums up records. It never builds the combinations of a record's values, so its memory depends only on the limits.
 type groups struct {
-	byKeys map[string]*group
-	// cached has the groups of each pair of a statement and a session in the current segment, by their numbers.
-	cached               map[uint64][]*group
-	statements, sessions numbering
+	by       []string
+	byKey    map[groupKey]*group
+	keyBytes int
+
+	// values has the value of each valueID, one place earlier.
+	values     []string
+	ids        map[string]valueID
+	valueBytes int
+
+	// These cache the definitions of the current segment, by their numbers. The last place is for those that are lost.
+	statements, sessions [maxNumber + 1]*coordinates
 }
 
-// numbering gives the same number to the definitions of a segment that belong to the same groups.
-type numbering struct {
-	byValues map[string]uint64
-	numbers  []uint64
-}
-
-func (n *numbering) add(by []string, s *statement, who *session, r *reader) {
-	var id []byte
-	for _, dimension := range by {
-		id = appendStrings(id, valuesOf(dimension, s, who, r)...)
-		id = appendStrings(id, "")
-	}
-	if slices.Contains(by, agentpb.ByDigest) {
-		id = appendStrings(id, r.textOf(s).statement) // a digest's first record can lack it
-	}
-	if n.byValues == nil {
-		n.byValues = map[string]uint64{}
-	}
-	number, ok := n.byValues[string(id)]
-	if !ok {
-		number = uint64(len(n.byValues))
-		n.byValues[string(id)] = number
-	}
-	n.numbers = append(n.numbers, number)
+// coordinates are the values of a definition, in the dimensions that belong to its type.
+type coordinates struct {
+	values [agentpb.MaxDimensions][]valueID
+	// lost is the reason if its tables are missing.
+	lost string
 }
 
 // group has its times in microseconds.
@@ -59,79 +57,160 @@ type group struct {
 	total, longest, first, last int64
 }
 
-// add counts a record in each of its groups. It has several if it has several tables or rules.
-func (all *groups) add(h head, by []string, r *reader) {
-	for i := len(all.statements.numbers); i < len(r.statements); i++ {
-		all.statements.add(by, &r.statements[i], &r.sessions[0], r)
-	}
-	for i := len(all.sessions.numbers); i < len(r.sessions); i++ {
-		all.sessions.add(by, &r.statements[0], &r.sessions[i], r)
-	}
-	s, pair := &r.statements[h.statement], all.statements.numbers[h.statement]<<32|all.sessions.numbers[h.session]
-	own, ok := all.cached[pair]
-	if !ok {
-		own = all.find(by, s, &r.sessions[h.session], r)
-		all.cached[pair] = own
-	}
-	for _, g := range own {
-		g.count++
-		g.failed += flag(s.kind == record.KindFailed || s.kind == record.KindRefused)
-		g.total += h.duration
-		g.longest, g.first, g.last = max(g.longest, h.duration), min(cmp.Or(g.first, h.end), h.end), max(g.last, h.end)
-	}
-}
+// add counts a record in each of its groups. It has several if it has several tables or rules. It returns the reason
+// if the record's tables are missing.
+func (all *groups) add(h head, r *reader) (lost string) {
+	s, who := r.definitionsOf(h)
+	ofStatement := all.ofStatement(min(h.statement, maxNumber), s, r)
+	ofSession := all.ofSession(min(h.session, maxNumber), who)
 
-func (all *groups) find(by []string, s *statement, who *session, r *reader) (own []*group) {
-	if all.byKeys == nil {
-		all.byKeys, all.cached = map[string]*group{}, map[uint64][]*group{}
-	}
-	combinations := [][]string{nil}
-	for _, dimension := range by {
-		var longer [][]string
-		for _, value := range valuesOf(dimension, s, who, r) {
-			for _, keys := range combinations {
-				longer = append(longer, append(slices.Clip(keys), value))
-			}
+	values := ofStatement.values
+	combinations := 1
+	for i := range all.by {
+		if values[i] == nil {
+			values[i] = ofSession.values[i]
 		}
-		combinations = longer
+		combinations *= len(values[i])
 	}
-	for _, keys := range combinations {
-		id := string(appendStrings(nil, keys...))
-		if all.byKeys[id] == nil && len(all.byKeys) >= maxGroups {
-			id, keys = "", nil
+
+	overflows := false
+	for n := range combinations {
+		var key groupKey
+		for i := range all.by {
+			key[i] = values[i][n%len(values[i])]
+			n /= len(values[i])
 		}
-		g := all.byKeys[id]
+
+		g := all.find(key)
 		if g == nil {
-			g = &group{keys: keys}
-			all.byKeys[id] = g
+			overflows = true
+			continue
 		}
-		if g.text == "" && keys != nil && slices.Contains(by, agentpb.ByDigest) {
-			g.text = r.textOf(s).statement
-		}
-		if !slices.Contains(own, g) {
-			own = append(own, g)
+		g.add(h, s)
+		if g.text == "" && slices.Contains(all.by, agentpb.ByDigest) {
+			t, _ := r.textOf(s) // another record of the digest may have it
+			g.text = t.statement
 		}
 	}
-	return own
+
+	if overflows {
+		all.create(groupKey{}, nil).add(h, s)
+	}
+	return ofStatement.lost
 }
 
-// valuesOf returns at least one value, which is empty if a record has none.
-func valuesOf(dimension string, s *statement, who *session, r *reader) (values []string) {
+func (g *group) add(h head, s *statement) {
+	g.count++
+	g.failed += flag(s.kind == record.KindFailed || s.kind == record.KindRefused)
+	g.total += h.duration
+	g.longest = max(g.longest, h.duration)
+	g.first = min(cmp.Or(g.first, h.end), h.end)
+	g.last = max(g.last, h.end)
+}
+
+// find returns nil for a key beyond the limits.
+func (all *groups) find(key groupKey) *group {
+	if slices.Contains(key[:len(all.by)], 0) {
+		return nil
+	}
+	if g := all.byKey[key]; g != nil {
+		return g
+	}
+	if len(all.byKey) >= maxGroups || all.keyBytes >= maxKeyBytes {
+		return nil
+	}
+
+	keys := make([]string, len(all.by))
+	for i := range keys {
+		keys[i] = all.values[key[i]-1]
+		all.keyBytes += len(keys[i])
+	}
+	return all.create(key, keys)
+}
+
+// create returns the group of a key, which may exist already.
+func (all *groups) create(key groupKey, keys []string) *group {
+	if all.byKey == nil {
+		all.byKey = map[groupKey]*group{}
+	}
+	if all.byKey[key] == nil {
+		all.byKey[key] = &group{keys: keys}
+	}
+	return all.byKey[key]
+}
+
+func (all *groups) idOf(value string) valueID {
+	if id, ok := all.ids[value]; ok {
+		return id
+	}
+	if len(all.values) >= maxValues || all.valueBytes >= maxValueBytes {
+		return 0
+	}
+
+	if all.ids == nil {
+		all.ids = map[string]valueID{}
+	}
+	value = strings.Clone(value) // it can be a small part of a list
+	all.values = append(all.values, value)
+	all.valueBytes += len(value)
+	all.ids[value] = valueID(len(all.values))
+	return all.ids[value]
+}
+
+func (all *groups) ofSession(number uint64, who *session) *coordinates {
+	if c := all.sessions[number]; c != nil {
+		return c
+	}
+
+	c := &coordinates{}
+	for i, dimension := range all.by {
+		switch dimension {
+		case agentpb.ByUser:
+			c.values[i] = []valueID{all.idOf(who.user)}
+		case agentpb.ByClient:
+			c.values[i] = []valueID{all.idOf(hostOf(who))}
+		}
+	}
+	all.sessions[number] = c
+	return c
+}
+
+func (all *groups) ofStatement(number uint64, s *statement, r *reader) *coordinates {
+	if c := all.statements[number]; c != nil {
+		return c
+	}
+
+	c := &coordinates{}
+	var t text
+	if slices.Contains(all.by, agentpb.ByTable) {
+		t, c.lost = r.textOf(s)
+	}
+	for i, dimension := range all.by {
+		for _, value := range valuesOf(dimension, s, t) {
+			c.values[i] = append(c.values[i], all.idOf(value))
+		}
+		slices.Sort(c.values[i])
+		c.values[i] = slices.Compact(c.values[i])
+	}
+	all.statements[number] = c
+	return c
+}
+
+// valuesOf returns nil for a dimension of the session. Otherwise it returns at least one value, which can be empty.
+func valuesOf(dimension string, s *statement, t text) (values []string) {
 	switch dimension {
+	case agentpb.ByUser, agentpb.ByClient:
+		return nil
 	case agentpb.ByKind:
 		return []string{s.kind}
 	case agentpb.ByDigest:
 		return []string{s.digest}
 	case agentpb.ByError:
 		return []string{s.code}
-	case agentpb.ByUser:
-		return []string{who.user}
-	case agentpb.ByClient:
-		return []string{hostOf(who)}
 	case agentpb.ByRule:
 		values = s.rules.List()
 	case agentpb.ByTable:
-		for u := range r.textOf(s).tables.All() {
+		for u := range t.tables.All() {
 			values = append(values, u.String())
 		}
 	default:
@@ -144,13 +223,13 @@ func valuesOf(dimension string, s *statement, who *session, r *reader) (values [
 }
 
 func (all *groups) endSegment() {
-	clear(all.cached)
-	all.statements, all.sessions = numbering{}, numbering{}
+	clear(all.statements[:])
+	clear(all.sessions[:])
 }
 
 func (all *groups) list() (out []*agentpb.RecordGroup) {
 	duration := func(n int64) *durationpb.Duration { return durationpb.New(time.Duration(n) * time.Microsecond) }
-	for _, g := range all.byKeys {
+	for _, g := range all.byKey {
 		out = append(out, &agentpb.RecordGroup{
 			Keys: g.keys, Text: g.text, Count: g.count, Failed: g.failed, Total: duration(g.total), Longest: duration(g.longest),
 			First: timestamppb.New(time.UnixMicro(g.first)), Last: timestamppb.New(time.UnixMicro(g.last)),

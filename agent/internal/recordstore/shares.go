@@ -2,11 +2,14 @@ package recordstore
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/agentpb"
 )
 
 const (
@@ -36,6 +39,18 @@ func (u usage) total() (sum int64) {
 		sum += bytes
 	}
 	return sum
+}
+
+// mostExpendable returns the largest category. Routine traffic costs a rare one nothing, unless that has most of the bytes.
+func (u usage) mostExpendable() category {
+	const rareAdvantage = 8
+	weight := func(c category) int64 {
+		if c.isRare() {
+			return u[c]
+		}
+		return u[c] * rareAdvantage
+	}
+	return slices.MaxFunc(slices.Collect(maps.Keys(u)), func(a, b category) int { return cmp.Compare(weight(a), weight(b)) })
 }
 
 func blocks(size int64) int64 { return (size + blockSize - 1) / blockSize * blockSize }
@@ -82,7 +97,7 @@ func (s *Store) scan(r Round) error {
 		for _, n := range all {
 			s.use(dir, n.category, fileSize(n.path(dir))+fileSize(n.path(dir)+textsSuffix))
 			if time.UnixMicro(n.start).Add(segmentSpan).Before(r.Expired) {
-				err = cmp.Or(err, s.remove(dir, n, "", textsSuffix))
+				err = cmp.Or(err, s.remove(dir, n, textsSuffix, ""))
 			}
 		}
 	}
@@ -115,11 +130,11 @@ func (s *Store) shrink(low bool) error {
 	return nil
 }
 
-// evict removes the oldest segment of an instance's largest category. If that has pending entries, it only closes it,
-// so that the next Flush can.
+// evict removes the oldest segment of an instance's most expendable category. If that has pending entries, it only
+// closes it, so that the next Flush can.
 func (s *Store) evict(dir string) (removed bool, _ error) {
 	u := s.used[dir]
-	c := slices.MaxFunc(slices.Collect(maps.Keys(u)), func(a, b category) int { return cmp.Compare(u[a], u[b]) })
+	c := u.mostExpendable()
 	all, err := listSegments(dir)
 	if err != nil {
 		return false, err
@@ -133,13 +148,13 @@ func (s *Store) evict(dir string) (removed bool, _ error) {
 		return false, nil
 	}
 	lost := contentsOf(storedView(dir, all[i]))
-	if err := s.remove(dir, all[i], "", textsSuffix); err != nil {
+	if err := s.remove(dir, all[i], textsSuffix, ""); err != nil { // a file of texts alone would count as damage
 		return false, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !lost.Until.IsZero() {
-		s.instanceAt(dir).miss(lost)
+	for _, g := range lost {
+		s.instanceAt(dir).miss(g)
 	}
 	return true, nil
 }
@@ -160,19 +175,24 @@ func (s *Store) release(dir string, n name) (forgotten bool) {
 	return true
 }
 
-// contentsOf returns the gap that the removal of a segment leaves.
-func contentsOf(v view) Gap {
-	lost, r := Gap{Kind: string(v.category), Reason: reasonSize}, reader{}
-	// What cannot be read has been missing before.
-	_, _ = r.each(v, func(h head) {
-		g := Gap{Count: 1, Since: time.UnixMicro(h.end), Until: time.UnixMicro(h.end)}
+// contentsOf returns the gaps that the removal of a segment leaves, including those that it has already.
+func contentsOf(v view) []Gap {
+	causes := instance{missed: map[gapCause]*Gap{}}
+	v.end = time.UnixMicro(min(v.start+segmentSpan.Microseconds(), time.Now().UnixMicro()))
+	r := reader{miss: causes.miss}
+	r.each(context.Background(), v, func(h head) {
+		end := time.UnixMicro(h.end)
+		g := Gap{Kind: string(v.category), Reason: agentpb.GapSize, Count: 1, Since: end, Until: end}
 		if v.category == gap {
-			g.Count, g.Since = 0, time.UnixMicro(h.end-h.duration)
+			g.Count = 0
+			g.Since = time.UnixMicro(h.end - h.duration)
 		}
-		if lost.Until.IsZero() {
-			lost.Since = g.Since
-		}
-		lost.join(g)
+		causes.miss(g)
 	})
+
+	var lost []Gap
+	for _, g := range causes.missed {
+		lost = append(lost, *g)
+	}
 	return lost
 }

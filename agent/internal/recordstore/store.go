@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/record"
 )
 
@@ -17,6 +18,7 @@ const (
 	minShares = 16
 	// A segment ends at about one of segmentsPerShare parts of that, after segmentSpan, or with maxDefinitions.
 	segmentsPerShare, minSegmentBytes = 128, 32 << 10
+	maxSegmentBytes                   = 1 << 20
 	segmentSpan                       = 24 * time.Hour
 	maxDefinitions                    = 1024
 	// lateness is how long before its segment's start a record can have ended.
@@ -26,66 +28,24 @@ const (
 	maxPending, maxPendingOfNode = 256 << 10, 8 << 20
 )
 
-// category is a kind of record that competes only with itself. It is the extension of its files.
-type category string
-
-const (
-	slow      category = record.KindSlow
-	failed    category = record.KindFailed
-	refused   category = record.KindRefused
-	ddl       category = record.KindDDL
-	privilege category = record.KindPrivilege
-	drop      category = kindDrop
-	rule      category = "rule"
-	gap       category = record.KindGap
-)
-
-// kindDrop selects DROP and TRUNCATE in a search.
-const kindDrop = "drop"
-
-// categoryOf keeps failed attempts apart from changes that took effect, because any client can make many.
-func categoryOf(r *record.Record) category {
-	switch {
-	case r.Kind == record.KindRefused:
-		return refused
-	case r.Kind != record.KindFailed && r.Class == record.KindPrivilege:
-		return privilege
-	case r.Kind != record.KindFailed && r.Drops:
-		return drop
-	case r.Kind != record.KindFailed && r.Class == record.KindDDL:
-		return ddl
-	case r.Rules != "":
-		return rule
-	case r.Kind == record.KindFailed:
-		return failed
-	}
-	return slow
-}
-
-// Reasons of a gap, besides those of package record.
-const (
-	// reasonSize means that newer records have replaced them.
-	reasonSize = "size"
-	// reasonRate means that they arrived too fast, and reasonDisk that the disk took none.
-	reasonRate = "rate"
-	reasonDisk = "disk"
-	// reasonDamaged means that a file is corrupt.
-	reasonDamaged = "damaged"
-)
-
 // Store is safe for concurrent use, except that only one goroutine may call Flush.
 type Store struct {
 	root     string
 	maxBytes int64
 	seed     maphash.Seed
+	opened   time.Time
 	// files is the state of Flush.
 	files
+	// urgent has a value while a rare record waits for Flush.
+	urgent chan struct{}
 
 	mu sync.Mutex
 	// instances has those with a segment or a gap in memory, by directory.
 	instances map[string]*instance
 	dirs      map[string]string
-	pending   int
+	// routines has those of the instances with a recent change, by directory.
+	routines map[string]*routine
+	pending  int
 	// stalled is true if the last Flush has left records in memory.
 	stalled bool
 	scratch []byte
@@ -103,7 +63,7 @@ type instance struct {
 // segment is the state of a segment that is being written.
 type segment struct {
 	name
-	// numbers has those of the definitions and texts, by hash. It is nil once the segment is closed.
+	// numbers has those of the definitions and texts that a new record can refer to, by hash. It is nil once the segment is closed.
 	numbers map[uint64]uint64
 	counts  [textEntry + 1]uint64
 	// longest is the highest duration among the pending records.
@@ -111,19 +71,25 @@ type segment struct {
 	records, texts part
 }
 
-// part is a file of a segment, and the payload of its next frame. That payload only grows until it is written.
+// part is a file of a segment, and the entries of its next frames. Those only grow until they are written.
 type part struct {
 	written int64
 	pending []byte
+	// room is what the last frame may still take, in bytes.
+	room int
 }
 
 // New returns a Store in a directory, without touching the disk.
 func New(root string, maxBytes int64) *Store {
 	return &Store{
 		root: root, maxBytes: maxBytes, seed: maphash.MakeSeed(), instances: map[string]*instance{}, dirs: map[string]string{},
-		files: files{used: map[string]usage{}, textless: map[string]bool{}},
+		files:  files{used: map[string]usage{}, textless: map[string]bool{}},
+		urgent: make(chan struct{}, 1), routines: map[string]*routine{}, opened: time.Now(),
 	}
 }
+
+// Urgent receives a value when a rare record, such as that of a DROP, waits for Flush.
+func (s *Store) Urgent() <-chan struct{} { return s.urgent }
 
 // Exists reports whether any Store has used the directory.
 func (s *Store) Exists() bool {
@@ -154,21 +120,41 @@ func (s *Store) Keep(key string, r record.Record) {
 	if s.dirs[key] == "" {
 		s.dirs[key] = s.dirOf(key)
 	}
-	in := s.instanceAt(s.dirs[key])
+	dir := s.dirs[key]
+	in := s.instanceAt(dir)
 	if r.Kind == record.KindGap {
-		in.miss(Gap{Reason: r.Reason, Count: r.Rows, Since: r.Since, Until: r.Time})
+		in.miss(Gap{Kind: r.Class, Reason: r.Reason, Count: r.Rows, Since: r.Since, Until: r.Time})
 		return
 	}
+
 	c := categoryOf(&r)
+	if c.isRare() {
+		c = s.routineAt(dir).classify(s.seed, c, &r)
+	}
+	if c.isRare() {
+		select {
+		case s.urgent <- struct{}{}:
+		default:
+		}
+	}
+
 	if s.hasRoom(in, c, &r) {
 		s.add(in, c, &r, r.Time)
 		return
 	}
-	reason := reasonRate
+	reason := agentpb.GapRate
 	if s.stalled {
-		reason = reasonDisk
+		reason = agentpb.GapDisk
 	}
 	in.miss(Gap{Kind: string(c), Reason: reason, Count: 1, Since: r.Time, Until: r.Time})
+}
+
+// routineAt creates it if necessary. The caller holds mu.
+func (s *Store) routineAt(dir string) *routine {
+	if s.routines[dir] == nil {
+		s.routines[dir] = &routine{}
+	}
+	return s.routines[dir]
 }
 
 // hasRoom reports whether a record may wait for the disk. The slowest ones of a flood still may.
@@ -176,7 +162,7 @@ func (s *Store) hasRoom(in *instance, c category, r *record.Record) bool {
 	own, all := maxPending, maxPendingOfNode
 	if open := in.open(c); open != nil && r.DurationSeconds > 2*open.longest {
 		own *= 2
-	} else if c == slow || c == failed || c == refused || c == rule {
+	} else if !c.isRare() {
 		all /= 2
 	}
 	// An instance with few records does not suffer from the floods of others.
@@ -196,7 +182,7 @@ func (in *instance) open(c category) *segment {
 // add encodes a record. now selects its segment.
 func (s *Store) add(in *instance, c category, r *record.Record, now time.Time) {
 	x := in.open(c)
-	if x != nil && (!x.covers(now) || len(x.numbers) >= maxDefinitions) {
+	if x != nil && (!x.covers(now) || x.definitions() >= maxDefinitions) {
 		x.numbers, x = nil, nil
 	}
 	if x == nil {
@@ -209,6 +195,7 @@ func (s *Store) add(in *instance, c category, r *record.Record, now time.Time) {
 		in.segments = append(in.segments, x)
 	}
 	before := x.pendingBytes()
+	x.startFrame(&x.records)
 	var text uint64
 	if r.Statement != "" {
 		s.scratch = appendStrings(s.scratch[:0], r.Statement, string(r.Tables))
@@ -219,7 +206,8 @@ func (s *Store) add(in *instance, c category, r *record.Record, now time.Time) {
 	s.scratch = appendSession(s.scratch[:0], r)
 	session := s.define(x, &x.records, sessionEntry)
 	s.scratch = appendRecord(s.scratch[:0], r, x.start, statement, session)
-	x.records.pending, x.longest = appendEntry(x.records.pending, recordEntry, s.scratch), max(x.longest, r.DurationSeconds)
+	x.records.append(recordEntry, s.scratch)
+	x.longest = max(x.longest, r.DurationSeconds)
 	s.account(in, c, x.pendingBytes()-before)
 }
 
@@ -227,12 +215,46 @@ func (s *Store) add(in *instance, c category, r *record.Record, now time.Time) {
 func (s *Store) define(x *segment, p *part, kind byte) uint64 {
 	hash := maphash.Bytes(s.seed, s.scratch) + uint64(kind)
 	number, ok := x.numbers[hash]
-	if !ok {
-		number = x.counts[kind]
-		x.numbers[hash], p.pending = number, appendEntry(p.pending, kind, s.scratch)
-		x.counts[kind]++
+	if ok {
+		return number
 	}
+
+	if kind == textEntry {
+		x.startFrame(p)
+	}
+	number = x.counts[kind]
+	x.numbers[hash] = number
+	x.counts[kind]++
+	p.append(kind, s.scratch)
 	return number
+}
+
+// startFrame starts a frame of a part if its last one is full or written. A rare record then repeats its definitions,
+// so that it depends on no other frame.
+func (x *segment) startFrame(p *part) {
+	if p.room > 0 {
+		return
+	}
+
+	p.room = frameBytes
+	p.pending = appendPosition(p.pending, position{
+		statements: uint16(x.counts[statementEntry]),
+		sessions:   uint16(x.counts[sessionEntry]),
+		texts:      uint16(x.counts[textEntry]),
+	})
+	if p == &x.records && (x.category.isRare() || x.category == gap) {
+		clear(x.numbers)
+	}
+}
+
+func (p *part) append(kind byte, content []byte) {
+	before := len(p.pending)
+	p.pending = appendEntry(p.pending, kind, content)
+	p.room -= len(p.pending) - before
+}
+
+func (x *segment) definitions() uint64 {
+	return x.counts[statementEntry] + x.counts[sessionEntry] + x.counts[textEntry]
 }
 
 func (s *Store) account(in *instance, c category, bytes int) {

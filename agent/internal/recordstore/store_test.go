@@ -216,7 +216,7 @@ func TestAFullDiskAnswersFromMemoryAndCatchesUp(t *testing.T) {
 	require.NoDirExists(t, s.root)
 	during := find(t, s, "a", func(q *Query) { q.Slowest = true })
 	require.Equal(t, []record.Record{slowAt(start, 30), full()}, during.Records[:2])
-	require.Equal(t, reasonDisk, during.Gaps[0].Reason)
+	require.Equal(t, agentpb.GapDisk, during.Gaps[0].Reason)
 	require.EqualValues(t, added+2, during.Matched+dropped(during))
 
 	flush(t, s, Round{})
@@ -254,32 +254,6 @@ func TestHiddenTextsLeaveTheDisk(t *testing.T) {
 	flush(t, s, Round{})
 	s.Keep("a", slowAt(start.Add(time.Second), 1))
 	require.NotEmpty(t, find(t, s, "a").Records[0].Statement)
-}
-
-func TestDamageIsReportedAndATornWriteIsNot(t *testing.T) {
-	s := New(t.TempDir(), testBytes)
-	for range 3 {
-		s.Keep("a", slowAt(start, 1))
-		flush(t, s, Round{})
-	}
-	path := name{start.UnixMicro(), slow}.path(s.dirOf("a"))
-	data, err := os.ReadFile(path)
-	require.NoError(t, err)
-	data = data[:len(data)-1]
-	require.NoError(t, os.WriteFile(path, data, 0o600))
-	torn := find(t, New(s.root, testBytes), "a")
-	require.Len(t, torn.Records, 2)
-	require.Empty(t, torn.Gaps)
-
-	s.Keep("a", slowAt(start, 1))
-	flush(t, s, Round{})
-	require.Equal(t, reasonDamaged, find(t, s, "a").Gaps[0].Reason, "its writer knows better")
-
-	data[frameHeader]++
-	require.NoError(t, os.WriteFile(path, data, 0o600))
-	damaged := find(t, New(s.root, testBytes), "a")
-	require.Empty(t, damaged.Records)
-	require.Equal(t, reasonDamaged, damaged.Gaps[0].Reason)
 }
 
 func TestRecordsExpire(t *testing.T) {

@@ -14,12 +14,17 @@ import (
 	"github.com/mooring-dev/mooring/agent/change"
 )
 
-// Error classes. Package agent exports and documents them.
+// Error classes.
 var (
+	// ErrInvalid means that the request is malformed.
 	ErrInvalid = errors.New("invalid request")
+	// ErrRefused means that the node or the instance cannot fulfill a valid request. Nothing was changed.
 	ErrRefused = errors.New("refused")
-	ErrNoRoom  = errors.New("insufficient capacity")
-	ErrLater   = errors.New("later")
+	// ErrNoRoom is an ErrRefused for a size that exceeds the available capacity. The controller also honors it
+	// where the kubelet manages limits, because the kubelet checks only requests.
+	ErrNoRoom = errors.New("insufficient capacity")
+	// ErrLater means that the request can succeed after a temporary condition ends. Nothing was changed.
+	ErrLater = errors.New("later")
 )
 
 // ErrClosing rejects a request that arrives during shutdown.

@@ -11,14 +11,21 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-// MySQL and MongoDB are backed up by external programs. The agent detects these by process name in the
-// server's pod. It detects remote MySQL backups by their statements. It cannot detect a remote
-// mongodump, which looks like normal reads, or a remote clone, which looks like replication.
+// The agent detects backup tools by their processes in the server's pod, and remote ones by their statements. It
+// cannot detect a remote mongodump, which looks like normal reads, or a remote clone, which looks like replication.
 
-// backupPrograms lists the process names of backup and dump tools.
+// backupPrograms lists the process names of backup and dump tools. The kernel keeps 15 bytes of a name.
 var backupPrograms = map[state.Wire][]string{
-	state.WireMySQL:   {"mariabackup", "mariadb-backup", "xtrabackup", "mysqlbackup", "mysqldump", "mariadb-dump", "mysqlpump", "mydumper"},
-	state.WireMongoDB: {"mongodump"},
+	state.WirePostgreSQL: {"pg_basebackup", "pg_dump", "pg_dumpall", "barman-cloud-ba"},
+	state.WireMySQL:      {"mariabackup", "mariadb-backup", "xtrabackup", "mysqlbackup", "mysqldump", "mariadb-dump", "mysqlpump", "mydumper"},
+	state.WireMongoDB:    {"mongodump"},
+}
+
+// isBackup reports whether a process takes or serves a backup. PostgreSQL's title is from SendBaseBackup in
+// src/backend/backup/basebackup.c.
+func (p process) isBackup(engine state.Engine) bool {
+	return slices.Contains(backupPrograms[engine.Wire()], p.name) ||
+		engine.Wire() == state.WirePostgreSQL && strings.Contains(p.title, " sending backup ")
 }
 
 // backupPause is the longest expected idle time between the statements of one backup.
@@ -27,16 +34,20 @@ const backupPause = time.Minute
 // runningBackup describes a running backup of a server, or returns "" if none is detected. own lists the
 // processes in the server's cgroup.
 func (si *serverInspector) runningBackup(in *state.Instance, own []int) string {
-	programs := backupPrograms[in.Engine.Wire()]
-	if programs == nil {
+	if backupPrograms[in.Engine.Wire()] == nil {
 		return ""
 	}
-	for _, pid := range slices.Concat(own, si.podProcesses(in)) {
-		if p := si.process(pid); slices.Contains(programs, p.name) {
+	for _, pid := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(own, si.podProcesses(in))))) {
+		if p := si.process(pid); p.isBackup(in.Engine) {
 			return fmt.Sprintf("a backup is running (process %d, %s)", pid, p.name)
 		}
 	}
-	if in.Engine.Wire() != state.WireMySQL || si.statements.Digests() == nil {
+	return si.remoteBackup(in)
+}
+
+// remoteBackup is runningBackup for a tool outside the pod.
+func (si *serverInspector) remoteBackup(in *state.Instance) string {
+	if in.Engine.Wire() == state.WireMongoDB || si.statements.Digests() == nil {
 		return ""
 	}
 	text, at := si.statements.Digests().Latest(in.ID, isBackupStatement)
@@ -73,8 +84,8 @@ func (si *serverInspector) openPod(in *state.Instance) (*cgroup.Group, error) {
 	return si.host.Cgroups().Open(above)
 }
 
-// isBackupStatement reports whether a normalized statement is one that MySQL and MariaDB backup tools use to
-// dump a table or lock the server.
+// isBackupStatement reports whether a normalized statement is one that backup tools use to dump a table, to lock the
+// server or to start a backup.
 func isBackupStatement(text string) bool {
 	if rest, ok := strings.CutPrefix(text, "select sql_no_cache "); ok {
 		// mysqldump and mydumper read whole tables, and quote all names.
@@ -83,12 +94,15 @@ func isBackupStatement(text string) bool {
 	for _, begin := range []string{
 		"start transaction with consistent snapshot", "flush tables with read lock", "lock instance for backup", "lock tables for backup",
 		"lock binlog for backup", "backup stage ", "clone local data directory",
+		"set synchronize_seqscans ", // pg_dump
 	} {
 		if strings.HasPrefix(text, begin) {
 			return true
 		}
 	}
-	return false
+	// pgBackRest and WAL-G call these within a larger query.
+	calls := func(function string) bool { return strings.Contains(text, function+"(") }
+	return strings.HasPrefix(text, "select ") && (calls("pg_backup_start") || calls("pg_start_backup"))
 }
 
 // openSince reports whether the age of an instance's oldest open request or transaction is close to ago.

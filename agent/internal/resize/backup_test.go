@@ -40,10 +40,10 @@ func TestLocalBackupBlocksMemoryShrink(t *testing.T) {
 			nodetest.Write(t, f.Root+"/cgroup/db/orders/cgroup.procs", "4242\n")
 			nodetest.Write(t, f.Root+"/proc/4250/stat", "4250 ("+c.program+") S 1 1 1 0 -1 0 1 2 3 4 5 6 7 8 20 0 1 0 300 100 200\n")
 			a := f.agent(t)
-			require.NoError(t, shrunk(t, a, 512, Options{DryRun: true}))
+			require.NoError(t, shrunk(t, a, 512, Options{DryRun: true, AcceptUnknownCache: true}))
 			procs := f.Root + "/cgroup" + c.group + "/cgroup.procs"
 			nodetest.Write(t, procs, "4250\n")
-			err := shrunk(t, a, 512, Options{DryRun: true})
+			err := shrunk(t, a, 512, Options{DryRun: true, AcceptUnknownCache: true})
 			if c.says == "" {
 				require.NoError(t, err)
 				return
@@ -51,7 +51,7 @@ func TestLocalBackupBlocksMemoryShrink(t *testing.T) {
 			require.ErrorIs(t, err, reject.ErrLater)
 			require.ErrorContains(t, err, c.says+", so the server might need more than the 400Mi in use: retry later, or use --force")
 			require.NoError(t, os.Truncate(procs, 0))
-			require.NoError(t, shrunk(t, a, 512, Options{DryRun: true}))
+			require.NoError(t, shrunk(t, a, 512, Options{DryRun: true, AcceptUnknownCache: true}))
 		})
 	}
 }
@@ -68,7 +68,7 @@ func TestRemoteDumpBlocksMemoryShrink(t *testing.T) {
 		a := f.agent(t)
 		a.digests = digest.New(nodetest.Digests{})
 		require.NoError(t, a.digests.Watch([]digest.Server{{ID: "/db/orders", Lexer: mysqlLexer{}, Top: 1}}))
-		less := func() error { return shrunk(t, a, 512, Options{DryRun: true}) }
+		less := func() error { return shrunk(t, a, 512, Options{DryRun: true, AcceptUnknownCache: true}) }
 		for _, text := range []string{"SELECT SQL_NO_CACHE count(*) FROM `cards`", "SELECT * FROM `cards`", "START TRANSACTION", "FLUSH TABLES"} {
 			asks(a, text)
 			require.NoError(t, less(), text)

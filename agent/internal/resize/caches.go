@@ -241,9 +241,9 @@ func (ck *cacheKeeper) restore(ctx context.Context, in *state.InstanceStatus, ke
 		return false, false, err
 	}
 	limit := cmp.Or(ck.sizes.savedMemory(&in.Instance), has.MemoryLimitBytes)
-	_, outgrows := checkFullCache(limit, c.Bytes, c.Full(has.MemoryInUseBytes, c.Bytes))
+	fits := limit >= limitFor(c.Full(has.MemoryInUseBytes, c.Bytes))
 	asBefore := c.Bytes == kept.Was && host.SameMemory(limit, kept.Limit)
-	if limit == 0 || !asBefore && (outgrows == nil || kept.Bytes > c.Bytes) {
+	if limit == 0 || !asBefore && (fits || kept.Bytes > c.Bytes) {
 		return false, false, nil
 	}
 	// Shrink the cache before the saved limit is restored, but grow it only afterwards.

@@ -20,7 +20,11 @@ func TestCompatResizeFiles(t *testing.T) {
 	}, func(t *testing.T, dir string) {
 		a := compatAgent(dir)
 		a.sizes.load()
-		compat.Whole(t, compat.Read(t, dir, "sizes.json"), a.sizes.all, "$[0].seen") // loading sets it to the present
+		replaced := []string{"$[0].seen"} // loading sets it to the present
+		if a.sizes.all[0].BootID != "" {
+			replaced = append(replaced, "$[0].cgroupId") // it belongs to another boot
+		}
+		compat.Whole(t, compat.Read(t, dir, "sizes.json"), a.sizes.all, replaced...)
 		require.Equal(t, int64(8<<30), *a.sizes.all[0].MemoryBytes)
 	})
 

@@ -32,6 +32,10 @@ type Fit struct {
 	Sized      bool
 	// KeepKeys rejects a cache size at which the server would evict keys.
 	KeepKeys bool
+	// CheckCache repeats the dry run's check of the cache, which a busy server can have delayed.
+	CheckCache bool
+	// AcceptUnknownCache is as in Options.
+	AcceptUnknownCache bool
 }
 
 // checkEviction enforces KeepKeys. It leaves a fifth of the cache free, or the next writes would evict keys.
@@ -241,7 +245,7 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 		if want.Sized {
 			limit = 0 // skip the cache check, because the cache shrinks too
 		}
-		if full, err = ft.servers.checkServer(ctx, in, s, limit); err != nil {
+		if full, err = ft.servers.checkServer(ctx, in, s, limit, want.AcceptUnknownCache); err != nil {
 			return nil, fmt.Errorf("prepare to shrink %q: %w", in.ID, err)
 		}
 	}
@@ -273,10 +277,7 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 		}
 	}
 	if err := cgroup.CheckMemory(s, want.MemoryBytes, false); err != nil {
-		switch {
-		case !want.Sized:
-			err = fmt.Errorf("%w%s", err, ft.servers.cacheUnknown(in))
-		case want.CacheBytes > 0:
+		if want.CacheBytes > 0 {
 			err = fmt.Errorf("with a full cache of %dMi: %w", want.CacheBytes>>20, err)
 		}
 		return nil, reject.Refused(fmt.Errorf("prepare to shrink %q: %w", in.ID, err))
@@ -285,9 +286,6 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 		return nil, fmt.Errorf("prepare to shrink %q: %w", in.ID, err)
 	}
 	now.Step = fmt.Sprintf("memory usage is %dMi including page cache; %s", now.MemoryBytes>>20, cgroup.FloorText(s))
-	if !want.Sized {
-		now.Step += ft.servers.cacheUnknown(in)
-	}
 	if full != "" {
 		now.Step += ", and " + full
 	}
@@ -360,6 +358,12 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 func (ft *fitter) runAttempt(ctx context.Context, f *fitAttempt, in *state.Instance, g *cgroup.Group) error {
 	if err := ft.awaitIdle(ctx, f, in, g); err != nil {
 		return err
+	}
+	if f.want.CheckCache && !f.want.Sized {
+		_, err := ft.servers.checkServerNow(ctx, in, f.want.MemoryBytes, Options{AcceptUnknownCache: f.want.AcceptUnknownCache})
+		if err != nil {
+			return err
+		}
 	}
 	if f.want.Sized && time.Since(f.sized) > cachedFor {
 		s, err := g.Stat()

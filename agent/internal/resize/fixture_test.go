@@ -152,6 +152,11 @@ func (mysqlLexer) Sensitive(text []byte) bool  { return sqltext.Sensitive(sqltex
 func (mysqlLexer) Privileges(text []byte) bool { return sqltext.Privileges(sqltext.MySQL, text) }
 func (mysqlLexer) Holds([]byte) state.Audit    { return 0 }
 
+func (mysqlLexer) Unterminated([]byte) bool        { return false }
+func (mysqlLexer) Evidence(string) digest.Evidence { return digest.Pending }
+
+func (mysqlLexer) Redact(normalized string) (outline, guarded string) { return normalized, normalized }
+
 func (mysqlLexer) AppendNormalized(dst, text []byte, limit int) []byte {
 	return sqltext.AppendNormalized(dst, sqltext.MySQL, text, limit)
 }

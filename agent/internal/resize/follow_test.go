@@ -14,7 +14,7 @@ import (
 )
 
 func TestMemoryStepsDependOnTheEngine(t *testing.T) {
-	for engine, want := range map[state.Engine][]int64{state.TiDB: {871, 741, 700}, state.MariaDB: {700}} {
+	for engine, want := range map[state.Engine][]int64{state.TiDB: {871, 741, 700}, state.PostgreSQL: {700}} {
 		c := &carried{fixture: newFixture(t), t: t, now: time.Now()}
 		c.AddInstance(t, "/db/orders", "orders").Engine = engine
 		c.Files.Write = fakekernel.Write

@@ -26,7 +26,7 @@ func guaranteedPod(t *testing.T, kubeletResizes bool) (*fixture, *testAgent, []s
 		nodetest.Write(t, dir+"/cpu.max", "400000 100000")
 		nodetest.Write(t, dir+"/cpu.weight", specWeight)
 	}
-	f.API.ServesResize, f.API.Kubelet = &kubeletResizes, "v1.37.2"
+	f.API.ServesResize, f.API.Kubelet = &kubeletResizes, "v1.35.2"
 	a.sizes.pods = func() []pods.Running {
 		return []pods.Running{{UID: "u1", Limits: func(string) (int64, int64) { return 4000, 1 << 30 }}}
 	}

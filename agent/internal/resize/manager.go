@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/dbconn"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/kubelet"
+	"github.com/mooring-dev/mooring/agent/internal/serverconfig"
 	"github.com/mooring-dev/mooring/agent/internal/snapshot"
 	"github.com/mooring-dev/mooring/agent/internal/writer"
 	"github.com/mooring-dev/mooring/agent/pods"
@@ -77,6 +78,7 @@ type Manager struct {
 	*fitter
 	*cacheKeeper
 	*cacheMonitor
+	*backupMonitor
 	*stepper
 	*enforcer
 	*unitSync
@@ -96,6 +98,7 @@ func New(c Config) *Manager {
 	operations.load()
 	servers := &serverInspector{
 		host: c.Host, snapshots: c.Snapshots, statements: c.Statements, logins: c.Logins, faults: c.Faults,
+		settings: serverconfig.Reader{Host: c.Host, Pods: c.Pods},
 	}
 	resizer := &resizer{
 		host: c.Host, snapshots: c.Snapshots, kubelet: c.Kubelet, writer: c.Writer, runtimeSync: c.RuntimeSync,
@@ -113,6 +116,7 @@ func New(c Config) *Manager {
 	caches.load()
 	return &Manager{
 		resizer: resizer, fitter: fitter, cacheKeeper: caches, cacheMonitor: &cacheMonitor{keeper: caches},
+		backupMonitor: &backupMonitor{servers: servers},
 		stepper: &stepper{
 			host: c.Host, snapshots: c.Snapshots, kubelet: c.Kubelet, capacity: c.Capacity, profiles: c.Profiles,
 			faults: c.Faults, resizer: resizer, fitter: fitter, caches: caches, sizes: sizes,
@@ -140,6 +144,7 @@ func (m *Manager) Run(ctx context.Context) {
 	wg.Go(func() { snapshots.Watch(ctx, m.syncUnits) })
 	wg.Go(func() { snapshots.Watch(ctx, m.RestoreCaches) })
 	wg.Go(func() { snapshots.Watch(ctx, m.readCaches) })
+	wg.Go(func() { snapshots.Watch(ctx, m.findBackups) })
 	wg.Go(func() { snapshots.Watch(ctx, m.awaitStarts) })
 	snapshots.Watch(ctx, func(ctx context.Context, _ *state.Snapshot) {
 		for _, id := range m.InProgress() {

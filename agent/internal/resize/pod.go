@@ -76,8 +76,8 @@ func (en *enforcer) EnforcePodLimits(ctx context.Context, snap *state.Snapshot) 
 	}
 }
 
-// restoreRequest resets CPU weights that have followed the limit, under an older agent or an older kubelet. See
-// kubelet.Monitor.MayReportWeights. The runtime comes first, because only the cgroup shows what is left to do.
+// restoreRequest resets CPU weights that have followed the limit, as they can under an older kubelet. See
+// kubelet.Monitor.MayReport. The runtime comes first, because only the cgroup shows what is left to do.
 func (en *enforcer) restoreRequest(ctx context.Context, s *savedSize, in *state.InstanceStatus) error {
 	if _, faulted := en.faults.ActiveOn(in.ID); faulted || s.Spec == nil || in.Resources.CPUMillicores == s.Spec.CPUMillicores {
 		return nil

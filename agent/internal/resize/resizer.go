@@ -20,6 +20,8 @@ import (
 type Options struct {
 	// Force allows less memory regardless of the server's usage and activity.
 	Force bool `json:"force,omitempty"`
+	// AcceptUnknownCache allows less memory although it is unknown whether the server's full cache fits.
+	AcceptUnknownCache bool `json:"-"`
 	// AboveRed allows a limit that puts the node or a NUMA node above its red threshold.
 	AboveRed bool `json:"aboveRed,omitempty"`
 	// GivesBack marks a limit that the instance had before, which skips the capacity checks.
@@ -69,7 +71,7 @@ func (rz *resizer) Resize(ctx context.Context, ref string, want cgroup.Size, o O
 		}
 	}
 	var full string
-	if _, in, err := rz.snapshots.Target(ref, o.PodUID); err == nil && !o.Force && want.MemoryBytes != nil {
+	if snap, in, err := rz.snapshots.Target(ref, o.PodUID); err == nil && !o.Force && restrictsMemory(snap, want) {
 		if full, err = rz.servers.checkServerNow(ctx, &in.Instance, *want.MemoryBytes, o); err != nil {
 			return nil, fmt.Errorf("resize %q: %w", in.ID, err)
 		}
@@ -87,6 +89,16 @@ func (rz *resizer) Resize(ctx context.Context, ref string, want cgroup.Size, o O
 		}
 	}
 	return out, nil
+}
+
+// restrictsMemory is false for a limit above the machine's memory, which is rejected for that reason instead.
+func restrictsMemory(snap *state.Snapshot, want cgroup.Size) bool {
+	var machine int64
+	for _, node := range snap.Nodes {
+		machine += node.TotalBytes
+	}
+
+	return want.MemoryBytes != nil && *want.MemoryBytes <= machine
 }
 
 func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Options) (*writer.Outcome, error) {
@@ -141,7 +153,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	}
 	if want.MemoryBytes != nil {
 		if err := cgroup.CheckMemory(stat, *want.MemoryBytes, o.Force); err != nil {
-			return nil, reject.Refused(fmt.Errorf("resize %q: %w%s", in.ID, err, rz.servers.cacheUnknown(&in.Instance)))
+			return nil, reject.Refused(fmt.Errorf("resize %q: %w", in.ID, err))
 		}
 		if !o.Force {
 			if err := rz.servers.checkShrink(&in.Instance, g, stat, *want.MemoryBytes, o.DryRun); err != nil {
@@ -149,7 +161,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 			}
 		}
 	}
-	want.Parents, want.KeepWeight = ownsParent(&in.Instance), rz.kubelet.MayReportWeights()
+	want.Parents, want.KeepWeight = ownsParent(&in.Instance), rz.kubelet.MayReport(kubelet.ContainerWeight)
 	want.KeepHigh = !rz.kubelet.InPod(&in.Instance) // the unit file of a service sets it
 	files, err := g.PlanResize(stat, want)
 	if err != nil {
@@ -176,7 +188,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	}
 	if o.DryRun {
 		if want.MemoryBytes != nil && !o.Force {
-			out.Reasons = append(out.Reasons, cgroup.FloorText(stat)+rz.servers.cacheUnknown(&in.Instance))
+			out.Reasons = append(out.Reasons, cgroup.FloorText(stat))
 		}
 		return out, nil
 	}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,8 +19,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/internal/dbconn"
 	"github.com/mooring-dev/mooring/agent/internal/host"
 	"github.com/mooring-dev/mooring/agent/internal/reject"
+	"github.com/mooring-dev/mooring/agent/internal/serverconfig"
 	"github.com/mooring-dev/mooring/agent/internal/snapshot"
-	"github.com/mooring-dev/mooring/agent/pages"
 	"github.com/mooring-dev/mooring/agent/peek"
 	"github.com/mooring-dev/mooring/agent/servercache"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -33,6 +32,7 @@ type serverInspector struct {
 	snapshots  *snapshot.Store
 	statements Statements
 	logins     Logins
+	settings   serverconfig.Reader
 	faults     Faults
 	requests   requestLog
 }
@@ -96,21 +96,15 @@ func (si *serverInspector) backgroundJob(in *state.Instance, g *cgroup.Group) (s
 	if why := si.runningBackup(in, pids); why != "" {
 		return why, nil
 	}
+	if in.Engine.Wire() != state.WireRedis {
+		return "", nil
+	}
+	// Redis forks to save a snapshot, and copy-on-write duplicates each modified page. Compare
+	// the name too, because PID 1 of a container also adopts orphaned processes.
 	server := si.process(in.MainPID)
 	for _, pid := range pids {
-		p := si.process(pid)
-		switch in.Engine.Wire() {
-		case state.WireRedis:
-			// Redis forks to save a snapshot, and copy-on-write duplicates each modified page. Compare
-			// the name too, because PID 1 of a container also adopts orphaned processes.
-			if p.parent == in.MainPID && p.name == server.name {
-				return fmt.Sprintf("a snapshot is being saved (process %d, %.100q)", pid, p.title), nil
-			}
-		case state.WirePostgreSQL:
-			// SendBaseBackup in src/backend/backup/basebackup.c
-			if strings.Contains(p.title, " sending backup ") {
-				return fmt.Sprintf("a backup is running (process %d)", pid), nil
-			}
+		if p := si.process(pid); p.parent == in.MainPID && p.name == server.name {
+			return fmt.Sprintf("a snapshot is being saved (process %d, %.100q)", pid, p.title), nil
 		}
 	}
 	return "", nil
@@ -205,97 +199,7 @@ func (si *serverInspector) checkServerNow(ctx context.Context, in *state.Instanc
 	if o.GivesBack {
 		limit = 0
 	}
-	return si.checkServer(ctx, in, s, limit)
-}
-
-// checkServer rejects a memory shrink if the server is starting, stopping or unresponsive. If limit is
-// not 0, checkServer also rejects the shrink if the server's cache would not fit when full, or if a
-// failed login leaves the cache size unknown. least describes the smallest memory limit that fits the
-// cache, if known.
-// checkServer can block on the server and its volume, so the caller must hold no lock.
-func (si *serverInspector) checkServer(ctx context.Context, in *state.Instance, s cgroup.Stat, limit int64) (least string, err error) {
-	if why := si.startupState(in); why != "" {
-		return "", busyError(why, s.MemoryInUseBytes)
-	}
-	inUse := s.MemoryInUseBytes + s.SwappedBytes + s.InheritedBytes // swapped pages will be needed again
-	var cache, full int64                                           // 0 if unknown
-	if in.Engine.Wire() == state.WirePostgreSQL {
-		var used int64 // 0 if unknown
-		cache, used, _ = pages.SharedSize(si.host.ProcRoot(), in.MainPID)
-		full = inUse + max(0, cache-used)
-	}
-	if !si.canLogIn(in) {
-		return checkFullCache(limit, cache, full)
-	}
-	server, err := si.session(ctx, in)
-	unread := err // why the cache size is unknown
-	if err == nil {
-		if in.Engine.Wire() == state.WireRedis { // Redis accepts logins while it is still loading
-			_, err = server.Ask("PING")
-		}
-		if err == nil && limit > 0 {
-			if no := servercache.CheckLimit(server, in.Engine, limit); no != nil {
-				return "", reject.Refused(errors.Join(no, server.Close()))
-			}
-			var c servercache.Cache
-			if c, unread = servercache.Read(server, in.Engine); unread == nil {
-				if huge, _ := si.host.ProcessBytes(in.MainPID, "HugetlbPages:"); huge == 0 { // huge pages do not count toward the memory limit
-					cache, full = c.Bytes, c.Full(inUse, c.Bytes)
-				}
-			}
-		}
-		err = errors.Join(err, server.Close())
-	}
-	var f *active.Failure
-	switch {
-	case !errors.As(err, &f): // the server responded, or the agent cannot query it
-	case slices.Contains([]string{active.ReasonStarting, active.ReasonTimeout, active.ReasonGone}, f.Reason):
-		return "", reject.Refused(fmt.Errorf("the server is not serving requests and might need all its memory to become ready: %w", err))
-	case f.Reason == active.ReasonAuth && limit > 0 && servercache.Able(in.Engine) == nil:
-		return "", reject.Refused(fmt.Errorf("the server's cache might not fit in %dMi, and the agent cannot query its size: %w, or use --force", limit>>20, err))
-	}
-	switch {
-	case unread == nil || limit == 0 || servercache.Able(in.Engine) != nil:
-		return checkFullCache(limit, cache, full)
-	case active.HasStatusPort(in.Engine): // TiKV sizes its cache from the limit at startup
-		return "", reject.Refused(fmt.Errorf("the server's cache might not fit in %dMi, and its status port does not report "+
-			"the size over plain HTTP (%w): lower the limit in its template, or use --force", limit>>20, unread))
-	}
-	return unknownCacheMessage(unread), nil
-}
-
-// checkFullCache rejects a limit that is too low for the server with a full cache. The cache can be almost
-// empty now, for example after a start, and the server would be OOM-killed when it fills.
-func checkFullCache(limit, cache, full int64) (text string, err error) {
-	least := cgroup.MemoryFloor(cgroup.Stat{MemoryInUseBytes: full})
-	switch {
-	case limit == 0 || cache == 0:
-		return "", nil
-	case limit >= least:
-		return fmt.Sprintf("%dMi with a full server cache of %dMi", (least+1<<20-1)>>20, cache>>20), nil
-	}
-	return "", reject.Refused(fmt.Errorf("the server's cache can grow to %dMi, so the server needs %dMi including headroom and would be OOM-killed at a limit of %dMi; "+
-		"shrink the cache first, shrink it with the limit (--cache, or cache: Follow), or use --force", cache>>20, (least+1<<20-1)>>20, limit>>20))
-}
-
-// cacheUnknown returns a warning to append to a reported minimum limit, if that cannot account for
-// future cache growth. It returns "" if the cache size is known.
-func (si *serverInspector) cacheUnknown(in *state.Instance) string {
-	if in.Engine.Wire() == state.WirePostgreSQL {
-		return "" // the size is known from its shared memory segment
-	}
-	err := servercache.Able(in.Engine)
-	if err == nil && !si.canLogIn(in) {
-		err = errors.New("the agent has no database login")
-	}
-	if err == nil {
-		return ""
-	}
-	return "; " + unknownCacheMessage(err)
-}
-
-func unknownCacheMessage(why error) string {
-	return fmt.Sprintf("the maximum size of the server's cache is unknown: %v", why)
+	return si.checkServer(ctx, in, s, limit, o.AcceptUnknownCache)
 }
 
 // reclaimTimeout is the timeout for reclaiming page cache before a limit is lowered.

@@ -24,18 +24,39 @@ import (
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
-func TestMinimumLimitReportsAnUnknownCache(t *testing.T) {
+// The server has 400 MiB in use, and the agent has no login.
+func TestShrinkNeedsACacheThatIsKnownToFit(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders").Engine = state.MariaDB
 	a := f.agent(t)
-	says := "; the maximum size of the server's cache is unknown: the agent has no database login"
-	size := cgroup.Size{MemoryBytes: new(int64(512) << 20)}
-	out, err := a.Resize(t.Context(), "orders", size, Options{DryRun: true})
-	require.NoError(t, err)
-	require.Equal(t, []string{"400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit" + says}, out.Reasons)
-	*size.MemoryBytes = 256 << 20
-	_, err = a.Resize(t.Context(), "orders", size, Options{})
-	require.ErrorContains(t, err, "use --force and risk an OOM kill"+says)
+	before := f.Content(t)
+	requireUnknown := func(mib int64, message string) {
+		t.Helper()
+		err := shrunk(t, a, mib, Options{})
+		require.ErrorIs(t, err, reject.ErrRefused)
+		require.ErrorContains(t, err, message)
+		_, err = a.Fit(t.Context(), "orders", Fit{MemoryBytes: mib << 20}, FitOptions{DryRun: true})
+		require.ErrorContains(t, err, message)
+		soon(t, func() bool {
+			_, err = a.Fit(t.Context(), "orders", Fit{MemoryBytes: mib << 20, CheckCache: true}, FitOptions{})
+			return err != nil
+		})
+		require.ErrorContains(t, err, message)
+		for _, o := range []Options{{AcceptUnknownCache: true}, {Force: true}, {GivesBack: true}} {
+			o.DryRun = true
+			require.NoError(t, shrunk(t, a, mib, o))
+		}
+	}
+	requireUnknown(900, "cache is unknown: the agent has no database login, and its arguments cannot be read")
+	require.ErrorContains(t, shrunk(t, a, 256, Options{}), "below what the database has in use")
+	require.NoError(t, shrunk(t, a, 2048, Options{DryRun: true}))
+
+	nodetest.Write(t, f.Root+"/proc/4242/cmdline", "mariadbd\x00--no-defaults\x00--innodb-buffer-pool-size=512M\x00")
+	nodetest.Write(t, f.Root+"/proc/4242/maps", "")
+	require.ErrorContains(t, shrunk(t, a, 512, Options{AcceptUnknownCache: true}), "the server's cache can grow to 512Mi")
+	requireUnknown(900, "needs up to 976Mi with a full cache of 512Mi")
+	require.Equal(t, before, f.Content(t))
+	require.NoError(t, shrunk(t, a, 976, Options{}))
 }
 
 // shrunk asks for less memory than the 1 GiB that an instance of a fixture has.
@@ -233,17 +254,14 @@ func (p *pretended) serve(c net.Conn) {
 			fmt.Fprint(c, "+OK\r\n")
 		case "ROLE":
 			fmt.Fprint(c, "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n")
-		case "MAXMEMORY": // CONFIG GET
-			size := fmt.Sprint(p.most.Load())
-			fmt.Fprintf(c, "*2\r\n$9\r\nmaxmemory\r\n$%d\r\n%s\r\n", len(size), size)
 		case "CLUSTER": // INFO
 			fmt.Fprint(c, "$19\r\ncluster_enabled:0\r\n\r\n")
 		case "MEMORY", "PERSISTENCE", "REPLICATION": // INFO
+			info := fmt.Sprintf("maxmemory:%d\r\nmaxmemory_policy:allkeys-lru\r\n", p.most.Load())
 			if p.saves.Load() {
-				fmt.Fprint(c, "$26\r\nrdb_bgsave_in_progress:1\r\n\r\n")
-				continue
+				info += "rdb_bgsave_in_progress:1\r\n"
 			}
-			fmt.Fprint(c, "$32\r\nmaxmemory_policy:allkeys-lru\r\n\r\n\r\n")
+			fmt.Fprintf(c, "$%d\r\n%s\r\n", len(info), info)
 		}
 	}
 }
@@ -301,6 +319,8 @@ func TestProbedServerMustRespond(t *testing.T) {
 		err := shrunk(t, a, 512, o)
 		return errors.Is(err, reject.ErrRefused) && strings.Contains(err.Error(), says)
 	}
+	soon(t, func() bool { return refuses(Options{}, "maxmemory is not set") })
+	s.most.Store(256 << 20)
 	soon(t, func() bool { return shrunk(t, a, 512, Options{DryRun: true}) == nil })
 
 	s.most.Store(768 << 20)

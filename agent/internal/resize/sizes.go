@@ -44,7 +44,7 @@ type savedSize struct {
 	WasMemory int64  `json:"wasMemory,omitempty"`
 	// Unit holds the limits that the agent has stored in systemd, or nil.
 	Unit *unitLimits `json:"unit,omitempty"`
-	// CgroupID is the cgroup that has the size. It is valid only with BootID, which older agents did not save.
+	// CgroupID is the cgroup that has the size. It is valid only with BootID, which a stored entry can lack.
 	CgroupID      uint64 `json:"cgroupId"`
 	BootID        string `json:"bootId,omitempty"`
 	CPUMillicores *int64 `json:"cpuMillicores,omitempty"`
@@ -173,8 +173,7 @@ func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Siz
 	}
 	one := savedSize{PodUID: in.PodUID, Container: in.Container}
 	if !ss.kubelet.InPod(in) {
-		// Older agents ignore Service, and would match an entry without a container name to every
-		// service.
+		// The container name is a placeholder, which is part of the stored format.
 		one = savedSize{Service: in.ID, Container: "-"}
 	} else if in.PodUID == "" || in.Container == "" || spec == nil && !ss.enforces(ss.of(in)) {
 		return nil

@@ -107,7 +107,7 @@ func TestTiKVWithoutAStatusPortShrinksOnlyByForce(t *testing.T) {
 	less := cgroup.Size{MemoryBytes: want.Size.MemoryBytes}
 	_, err = s.a.Resize(t.Context(), "orders", less, Options{DryRun: true})
 	require.ErrorIs(t, err, reject.ErrRefused)
-	require.ErrorContains(t, err, "the server's cache might not fit in 768Mi")
+	require.ErrorContains(t, err, "its status port does not report the size")
 	_, err = s.a.Resize(t.Context(), "orders", less, Options{DryRun: true, Force: true})
 	require.NoError(t, err)
 	out, err := s.a.Resize(t.Context(), "orders", memorySize(1536<<20), Options{DryRun: true})

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/internal/catalog"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -79,7 +80,11 @@ func memorySettings(in *Input, r *result) {
 		return
 	}
 	m, percent := memoryModels[in.Engine], int64(in.Policy.GetCachePercent())
-	if _, read := in.Settings[m.cache]; !read {
+	_, read := in.Settings[m.cache]
+	if !read || in.Engine != state.Redis { // INFO has all that matters of Redis
+		r.needs(catalog.Settings)
+	}
+	if !read {
 		if !r.Incomplete {
 			r.notApplicable("the server has no setting " + m.cache)
 		}

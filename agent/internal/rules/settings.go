@@ -46,6 +46,12 @@ func standsAlone(in *Input) bool {
 func hasBinlog(in *Input) bool { return in.is("log_bin", "on") && standsAlone(in) }
 
 // keepsKeys is false for a cache, which may lose any key.
+// maySaveSnapshots is also true if the setting could not be read.
+func maySaveSnapshots(in *Input) bool {
+	_, incomplete := in.Gaps[catalog.Settings]
+	return incomplete || in.Settings["save"].Value != ""
+}
+
 func keepsKeys(in *Input) bool {
 	return !strings.HasPrefix(in.Settings["maxmemory-policy"].Value, "allkeys-")
 }
@@ -77,7 +83,7 @@ var durability = []requirement{
 	{
 		engines: redis, from: state.GradeNormal, setting: "appendonly", want: "yes", risk: "without save, a restart loses all keys",
 		when: func(in *Input) bool { return keepsKeys(in) && mayBePrimary(in) },
-		or:   func(in *Input) bool { return in.Settings["save"].Value != "" },
+		or:   maySaveSnapshots,
 	},
 	{
 		engines: redis, from: state.GradeImportant, setting: "appendonly", want: "yes", when: keepsKeys,
@@ -268,9 +274,17 @@ func logArchiving(in *Input, r *result) {
 	if !a.Succeeded.IsZero() {
 		r.describe(remedy, "the last segment was archived %s ago", period(in.Now.Sub(a.Succeeded)))
 	}
-	if a.Failed.After(a.Succeeded) {
+
+	switch {
+	case a.Failed.After(a.Succeeded):
 		r.add("archiver", "", "its last attempt failed, %s ago", period(in.Now.Sub(a.Failed)))
-	} else if a.Oldest > maxArchiveDelay {
+	case a.Discards:
+		const store = "set an archive_command that copies %p to the archive, and then take a new base backup"
+		r.describe(store, "the server discards its log")
+		r.add("archiver", store, "its archive_command stores nothing")
+	case a.Oldest > maxArchiveDelay:
 		r.add("archiver", "", "has not archived %s for up to %s", counted(int(a.Waiting), "segment"), period(a.Oldest))
+	case a.Succeeded.IsZero():
+		r.add("archiver", "run SELECT pg_switch_wal(), and inspect again", "has not stored a segment yet").Tentative = true
 	}
 }

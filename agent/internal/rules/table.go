@@ -36,7 +36,7 @@ func parts(all ...catalog.Part) []catalog.Part { return all }
 var table = []rule{
 	{"durability", agentpb.GroupSettings, all, parts(catalog.Settings), enforce(durability)},
 	{"replication-safety", agentpb.GroupSettings, replicating, parts(catalog.Settings), enforce(replicationSafety)},
-	{"memory-settings", agentpb.GroupSettings, all, parts(catalog.Settings), memorySettings},
+	{"memory-settings", agentpb.GroupSettings, all, nil, memorySettings},
 	{"expected-settings", agentpb.GroupSettings, all, parts(catalog.Settings), expectedSettings},
 
 	{"no-password", agentpb.GroupAccounts, all, nil, noPassword},

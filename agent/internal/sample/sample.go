@@ -69,23 +69,44 @@ func (s *Store) Enabled(id string) bool {
 }
 
 // Add calls read unless the digest has a sample with a text. Keeping the first one keeps values from changing the plan.
+// read parses a client's text, so it runs without the lock, which the tick needs.
 func (s *Store) Add(id, digest string, now time.Time, read func() Sample) {
+	all := s.reserve(id, digest, now)
+	if all == nil {
+		return
+	}
+	x := read()
+	x.Time, x.used = now, now
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all.put(digest, x)
+}
+
+// reserve returns nil unless a sample is wanted. It stores an empty one, so that a text on which the parser fails is not
+// read again at once.
+func (s *Store) reserve(id, digest string, now time.Time) *samples {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := s.instances[id]
 	if all == nil {
-		return
+		return nil
 	}
 	old, known := all.byDigest[digest]
 	if known && (old.Text != "" || now.Sub(old.Time) < time.Minute) || !known && !all.hasRoom(now) {
-		return
+		return nil
 	}
-	if known {
-		all.bytes -= entryBytes
+	old.Time, old.used = now, now
+	all.put(digest, old)
+	return all
+}
+
+func (all *samples) put(digest string, x Sample) {
+	if old, known := all.byDigest[digest]; known {
+		all.bytes -= entryBytes + len(old.Text)
 	}
-	x := read()
-	x.Time, x.used = now, now
-	all.byDigest[digest], all.bytes = x, all.bytes+entryBytes+len(x.Text)
+	all.byDigest[digest] = x
+	all.bytes += entryBytes + len(x.Text)
 }
 
 func (all *samples) hasRoom(now time.Time) bool {

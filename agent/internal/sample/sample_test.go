@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/sqltext"
+	"github.com/mooring-dev/mooring/cmd/test/parsertest"
 )
 
 func TestOnlyTextsThatAPlanNeedsAreKept(t *testing.T) {
@@ -42,4 +43,27 @@ func TestStoreIsOptInAndBounded(t *testing.T) {
 	s.Watch(nil)
 	s.Watch([]string{"db"})
 	require.Zero(t, s.Get("db", "a", now))
+}
+
+func TestTheParserRunsWithoutTheLockAndFailsOnce(t *testing.T) {
+	var s Store
+	s.Watch([]string{"db"})
+	add := func() {
+		s.Add("db", "a", time.Now(), func() Sample {
+			require.True(t, s.mu.TryLock())
+			s.mu.Unlock()
+			panic("a bug")
+		})
+	}
+	require.PanicsWithValue(t, "a bug", add)
+	require.NotPanics(t, add)
+}
+
+func TestAnyRequestEndsWithLinearMemory(t *testing.T) {
+	grammar := parsertest.Grammar{
+		Starts:       []string{"select", "update t set", "insert", "SHOW /* mooring */"},
+		Tokens:       strings.Fields("a = ( ) , select from where is distinct ' $1 $$ /* */ \x00 \x00\x01 \xff"),
+		BytesPerByte: 1000,
+	}
+	parsertest.Check(t, grammar, func(text string) { Of(sqltext.PostgreSQL, []byte(text), false) })
 }

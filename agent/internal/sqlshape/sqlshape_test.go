@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/sqltext"
+	"github.com/mooring-dev/mooring/cmd/test/parsertest"
 )
 
 const pg, my = sqltext.PostgreSQL, sqltext.MySQL
@@ -28,6 +29,7 @@ func TestAStatementBecomesTheQueryThatFindsItsRows(t *testing.T) {
 		{pg, "select substring(a from 1 for 2) from t", "select substring(a from 1 for 2) from t"},
 		{pg, "update only t x set a = b is distinct from c from u where u.i = x.i returning a", "SELECT * FROM t x , u where u.i = x.i"},
 		{my, "update ignore t join u using (i) set t.a = (select 1) limit 5", "SELECT * , (select 1) FROM t join u using (i) limit 5"},
+		{pg, "UPDATE t SET a = 1 WHERE a IS DISTINCT;", "SELECT * FROM t WHERE a IS DISTINCT"},
 		{pg, "delete from t using u where u.i = t.i returning *", "SELECT * FROM t , u where u.i = t.i"},
 		{my, "delete from t using t join u on u.i = t.i", "SELECT * FROM t join u on u.i = t.i"},
 		{my, "delete t from t join u using (i)", "SELECT * FROM t join u using (i)"},
@@ -46,7 +48,8 @@ func TestOnlyOneStatementWithAPlanIsAccepted(t *testing.T) {
 		"": errNoPlan, "analyze select 1": errNoPlan, "for connection 1": errNoPlan, "call p()": errNoPlan,
 		"/*!50000 analyze */ select 1": errNoPlan, "select 1; drop table t": errSeveral, "select 'a": ErrUnreadable,
 		"select /*+ a /* b */ 1 */ 2": ErrUnreadable, "select /*+ a": ErrUnreadable,
-		"select a into outfile '/tmp/x' from t": errInto,
+		"select a into outfile '/tmp/x' from t":     errInto,
+		"select " + strings.Repeat("(", maxDepth+1): errTooDeep,
 	} {
 		_, err := Parse(my, text)
 		assert.ErrorIs(t, err, want, text)
@@ -91,6 +94,41 @@ func TestWritesThatMaintainAnIndex(t *testing.T) {
 		s, err := Parse(pg, text)
 		require.NoError(t, err)
 		assert.Equal(t, want, s.Changes("s", "t", []string{"a"}), text)
+	}
+}
+
+func TestAnySequenceOfTokensEndsWithLinearMemory(t *testing.T) {
+	deep := func(open, middle string) string {
+		return strings.Repeat(open, maxDepth-2) + middle + strings.Repeat(")", maxDepth-2)
+	}
+	grammar := parsertest.Grammar{
+		Starts: []string{"select", "select a from t where", "update", "update t set", "delete", "insert", "with", "declare", "("},
+		Tokens: strings.Fields(`select from where update set delete insert into values with as join on using ( ) ( ) , , . and or not
+			in exists any all union order by limit group having for lock merge returning conflict t a.b "q" 'x' 1 ? $1 = < :: [ ] *
+			min count over lower between like is null distinct distinct only /*+x*/ (select`),
+		Repeats: [][4]string{
+			{"update t set ", "a=(select 1),", "b=1"},
+			{"update t set a = 1 where ", "a is distinct from ", "a is distinct"},
+			{"select 1 from t where ", "a=1 or ", "b=1"},
+			{"select 1 from t where ", "a between or "},
+			{"select ", "min(a),", "1"},
+			{"select ", "(select 1),", "1"},
+			{"select ", "(", "1", ")"},
+			{"select * from ", deep("(select count(*) from ", "t") + ","},
+			{"select 1 from t where ", deep("(a=1 or ", "a=1") + " or "},
+		},
+		BytesPerByte: 2000,
+	}
+	for _, d := range []sqltext.Dialect{pg, my} {
+		parsertest.Check(t, grammar, func(text string) {
+			tokens, _ := Tokenize(d, text)
+			tokens.Predicates()
+			if s, err := Parse(d, text); err == nil {
+				s.Query.Structure()
+				s.Query.NestedTokens()
+				s.Query.WithVariableSubqueries()
+			}
+		})
 	}
 }
 

@@ -3,21 +3,27 @@
 //
 // It is not a parser. What it does not recognize stays in the query, and is missing from the structure. The tokens
 // contain literals, so they may go back only to the server that they came from. No error contains any.
+// Work and memory grow linearly with the text, because the depth of brackets is limited.
 package sqlshape
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/sqltext"
 )
 
+// maxDepth limits the nesting of brackets. Finding the end of one reads all that is inside.
+const maxDepth = 500
+
 // Errors of Parse. They are written for users.
 var (
 	errNoPlan     = errors.New("only SELECT, INSERT, REPLACE, UPDATE, DELETE and MERGE have a plan")
 	errSeveral    = errors.New("the text has several statements, each of which has a digest of its own")
 	errInto       = errors.New("SELECT INTO is not planned, because it creates a table, a file or variables")
+	errTooDeep    = fmt.Errorf("the statement has more than %d levels of brackets", maxDepth)
 	ErrUnreadable = errors.New("the statement's text cannot be read")
 )
 
@@ -53,6 +59,9 @@ func Parse(d sqltext.Dialect, text string) (*Statement, error) {
 	}
 	if t.Contains(";") {
 		return nil, errSeveral
+	}
+	if t.depth() > maxDepth {
+		return nil, errTooDeep
 	}
 	if t.At(0).Is("declare") {
 		t = t.from(t.find(0, "for") + 1)
@@ -96,7 +105,7 @@ func (t Tokens) hasWrite() bool {
 
 // withoutLocks removes the locking clauses, which need more privileges and do not change how rows are found.
 func (t Tokens) withoutLocks() Tokens {
-	kept := Tokens{Dialect: t.Dialect}
+	kept := Tokens{t.Dialect, make([]sqltext.Token, 0, len(t.List))}
 	for i := 0; i < len(t.List); i++ {
 		locks := t.At(i).Is("for") && t.At(i+1).Is("no", "key") && t.At(i+2).Is("key", "share") ||
 			t.At(i).Is("for") && t.At(i+1).Is("update", "share") || t.At(i).Is("lock") && t.At(i+1).Is("in")
@@ -121,7 +130,7 @@ func (t Tokens) selectAll() Tokens {
 func (s *Statement) update(t Tokens) Tokens {
 	start, set := t.skip(1, modifiers...), t.find(0, "set")
 	from := t.find(set, "from")
-	for t.At(from - 1).Is("distinct") {
+	for from < len(t.List) && t.At(from-1).Is("distinct") {
 		from = t.find(from+1, "from")
 	}
 	end := t.find(set, "returning")
@@ -139,14 +148,15 @@ func (s *Statement) update(t Tokens) Tokens {
 			}
 		}
 		if value := one.from(equals + 1); value.Contains("select") && !one.At(0).Is("(") {
-			query = query.concat(t.words(","), value)
+			query.add(t.words(","), value)
 		}
 	}
-	query = query.concat(t.words("FROM"), t.slice(start, set))
+	query.add(t.words("FROM"), t.slice(start, set))
 	if from < conditions {
-		query = query.concat(t.words(","), t.slice(from+1, conditions))
+		query.add(t.words(","), t.slice(from+1, conditions))
 	}
-	return query.concat(t.slice(conditions, end))
+	query.add(t.slice(conditions, end))
+	return query
 }
 
 func (s *Statement) delete(t Tokens) Tokens {

@@ -88,6 +88,8 @@ type scope struct {
 	// first is the first predicate of the clause or bracket, and ors has the first one after each OR in it.
 	first int
 	ors   []int
+	// groupOrEnd is the index of the next GROUP or of the closing bracket, once that was needed.
+	groupOrEnd int
 }
 
 var (
@@ -108,6 +110,9 @@ func (t Tokens) Predicates() []Predicate {
 }
 
 func (t Tokens) read(outer scope) (s Structure) {
+	if t.depth() > maxDepth {
+		return s
+	}
 	scopes, blocks := []scope{outer}, outer.block
 	for i, x := range t.List {
 		top := &scopes[len(scopes)-1]
@@ -138,7 +143,7 @@ func (t Tokens) read(outer scope) (s Structure) {
 		case x.Is(afterFrom...):
 			s.enter(top, otherClause)
 		}
-		s.readAfter(t, i, scopes[len(scopes)-1])
+		s.readAfter(t, i, &scopes[len(scopes)-1])
 	}
 	for i := range slices.Backward(scopes) {
 		s.enter(&scopes[i], otherClause)
@@ -148,27 +153,50 @@ func (t Tokens) read(outer scope) (s Structure) {
 
 // enter ends the current clause of a scope.
 func (s *Structure) enter(in *scope, next clause) {
+	if len(in.ors) > 0 {
+		s.markAlternatives(in)
+	}
+	in.clause = next
+	in.first, in.ors = len(s.Predicates), nil
+}
+
+// search is equal for comparisons that search the same column in the same way.
+type search struct {
+	column, other Column
+	operator      Operator
+}
+
+func (p *Predicate) search() search {
+	if p.Operator.IsExact() {
+		return search{p.Column, p.Other, Equal}
+	}
+	return search{p.Column, p.Other, p.Operator}
+}
+
+// markAlternatives marks the comparisons of a clause whose search is missing from a branch of its OR.
+func (s *Structure) markAlternatives(in *scope) {
+	ends := append(in.ors, len(s.Predicates))
+	// branches counts how many of the first branches have each search.
+	branches := map[search]int{}
 	start := in.first
-	for _, end := range append(in.ors, len(s.Predicates)) {
-		branch := s.Predicates[start:end]
-		for i := in.first; len(in.ors) > 0 && i < len(s.Predicates); i++ {
-			if p := &s.Predicates[i]; p.Column.block == in.block && !p.Alternative {
-				p.Alternative = !slices.ContainsFunc(branch, p.sharesIndexWith)
+	for branch, end := range ends {
+		for _, p := range s.Predicates[start:end] {
+			if p.Column.block == in.block && !p.Alternative && branches[p.search()] == branch {
+				branches[p.search()]++
 			}
 		}
 		start = end
 	}
-	in.clause, in.first, in.ors = next, len(s.Predicates), nil
-}
 
-// sharesIndexWith reports whether another comparison always applies, and searches the same column in the same way.
-func (p *Predicate) sharesIndexWith(other Predicate) bool {
-	sameWay := p.Operator == other.Operator || p.Operator.IsExact() && other.Operator.IsExact()
-	return !other.Alternative && sameWay && p.Column == other.Column && p.Other == other.Other
+	for i := in.first; i < len(s.Predicates); i++ {
+		if p := &s.Predicates[i]; p.Column.block == in.block && !p.Alternative {
+			p.Alternative = branches[p.search()] < len(ends)
+		}
+	}
 }
 
 // readAfter adds what the token at i introduces.
-func (s *Structure) readAfter(t Tokens, i int, in scope) {
+func (s *Structure) readAfter(t Tokens, i int, in *scope) {
 	switch x := t.List[i]; {
 	case in.clause == fromClause && x.Is("from", "join", "straight_join", ",", "(") && !t.At(i+1).Is("select", "with", "values"):
 		indexList := x.Is("(") && t.At(i-1).Is("using", "index", "key", "partition")
@@ -186,8 +214,10 @@ func (s *Structure) readAfter(t Tokens, i int, in scope) {
 			s.Firsts = append(s.Firsts, keys)
 		}
 	case in.clause == selectClause && x.Is("min", "max") && t.At(i+1).Is("("):
-		rest := t.from(i)
-		grouped := rest.At(rest.find(0, "group", ")")).Is("group")
+		if in.groupOrEnd < i {
+			in.groupOrEnd = t.find(i, "group", ")")
+		}
+		grouped := t.At(in.groupOrEnd).Is("group")
 		if c, end := t.column(i + 2); end > i+2 && t.At(end).Is(")") && !grouped {
 			c.block = in.block
 			s.Firsts = append(s.Firsts, []SortKey{{Column: c}})
@@ -280,7 +310,10 @@ func (t Tokens) predicate(i int) (p Predicate, ok bool) {
 		return p, !isColumn && (t.At(right).Spaced || !t.At(right).Is("@", "-")) // not <@ or <->
 	case sign.Is("is") && t.At(right).Is("null"):
 	case sign.Is("between"):
-		p.Operator, p.Values = Between, append(p.Values, t.values(t.find(right, "and")+1)...)
+		p.Operator = Between
+		if and := t.find(right, "and", "between", ")", "]"); t.At(and).Is("and") {
+			p.Values = append(p.Values, t.values(and+1)...)
+		}
 	case sign.Is("like", "~~"):
 		p.Operator = Prefix
 		pattern := t.At(t.skip(right, "binary"))

@@ -82,6 +82,16 @@ func (t Tokens) Columns() (names []string) {
 	return names
 }
 
+// Names returns all words and identifiers, in lower case.
+func (t Tokens) Names() (names []string) {
+	for i := range t.List {
+		if name, ok := t.name(i); ok {
+			names = append(names, strings.ToLower(name))
+		}
+	}
+	return names
+}
+
 // Calls returns the names that precede an opening bracket, in lower case. Those of all called functions are among them.
 func (t Tokens) Calls() (names []string) {
 	for i := range t.List {
@@ -165,14 +175,35 @@ func (t Tokens) words(text string) Tokens {
 	return words
 }
 
-// concat returns a copy of t that is followed by the parts, each after a space.
-func (t Tokens) concat(parts ...Tokens) Tokens {
-	all := t.Clone()
-	for _, part := range parts {
-		if first := len(all.List); len(part.List) > 0 {
-			all.List = append(all.List, part.List...)
-			all.List[first].Spaced = true
+// depth returns the most round or square brackets that are open at once.
+func (t Tokens) depth() (deepest int) {
+	open := 0
+	for _, x := range t.List {
+		switch {
+		case x.Is("(", "["):
+			open++
+			deepest = max(deepest, open)
+		case x.Is(")", "]"):
+			open = max(0, open-1)
 		}
 	}
+	return deepest
+}
+
+// add appends the parts, each after a space. t must not be a part of other Tokens.
+func (t *Tokens) add(parts ...Tokens) {
+	for _, part := range parts {
+		if len(part.List) > 0 {
+			first := len(t.List)
+			t.List = append(t.List, part.List...)
+			t.List[first].Spaced = true
+		}
+	}
+}
+
+// concat is like add, but returns a copy.
+func (t Tokens) concat(parts ...Tokens) Tokens {
+	all := t.Clone()
+	all.add(parts...)
 	return all
 }

@@ -34,6 +34,34 @@ func (d dialect) Tables(normalized string) sqltext.TableUses {
 	return sqltext.UsesOf(sqltext.Dialect(d), normalized)
 }
 
+// Partitions gives it the relations between tables. Only in PostgreSQL is a partition a table of its own.
+func (d dialect) Partitions(normalized string) []sqltext.Partition {
+	if sqltext.Dialect(d).Engine() != sqltext.PostgreSQL {
+		return nil
+	}
+	return sqltext.Partitions(normalized)
+}
+
+// Redact implements digest.Lexer.
+func (d dialect) Redact(normalized string) (outline, guarded string) {
+	return sqltext.Outline(sqltext.Dialect(d), normalized), sqltext.Guarded(sqltext.Dialect(d), normalized)
+}
+
+// Unterminated implements digest.Lexer.
+func (d dialect) Unterminated(text []byte) bool {
+	return sqltext.Unterminated(sqltext.Dialect(d), d.trim(text))
+}
+
+// Accounts implements digest.DetailReader.
+func (d dialect) Accounts(text []byte) (description string, source []byte) {
+	return sqltext.Accounts(sqltext.Dialect(d), d.trim(text))
+}
+
+// OmittedUses implements digest.DetailReader.
+func (d dialect) OmittedUses(text []byte, truncated bool) (sqltext.Omitted, bool) {
+	return sqltext.OmittedUses(sqltext.Dialect(d), d.trim(text), truncated)
+}
+
 // Holds implements digest.Lexer.
 func (d dialect) Holds(text []byte) state.Audit {
 	sql := d.trim(text)
@@ -105,8 +133,8 @@ func (d dialect) For(text []byte) digest.Lexer {
 
 // analyzed implements digest.Lexer for the text of its result.
 type analyzed struct {
-	dialect dialect
-	result  sqltext.Analysis
+	dialect
+	result sqltext.Analysis
 }
 
 func (a *analyzed) Key([]byte) uint64      { return a.result.Key }

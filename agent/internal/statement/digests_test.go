@@ -117,7 +117,7 @@ func written(t *testing.T, e events) map[string]uint64 {
 
 // auditing hears the events of an instance whose changes are audited.
 func auditing(t *testing.T) events {
-	e := newEvents(digest.New(nodetest.Digests{}), record.New("n1", &sink{}), &eventHealth{}, &exemplars{})
+	e := newEvents(digest.New(nodetest.Digests{}), record.New("n1", &sink{}), &exemplars{})
 	require.NoError(t, e.digests.Watch([]digest.Server{{ID: "a", Lexer: dialectOf(state.PostgreSQL), Top: 1, Audit: state.AuditDDL}}))
 	e.records.Watch(map[string]record.Origin{"a": {}})
 	return e

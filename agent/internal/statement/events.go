@@ -5,14 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime/debug"
 	"sync"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/digest"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/sample"
 	"github.com/mooring-dev/mooring/agent/internal/session"
 	"github.com/mooring-dev/mooring/agent/record"
+	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
 )
@@ -24,22 +25,23 @@ type eventHealth struct {
 	mu sync.Mutex
 	// err is why the event reader has stopped, or nil while it runs.
 	err error
-	// The number of events that caused a panic, and its value at the last call to report.
-	panics, reported uint64
+	// reported is the number of panics at the last call to report, and logged is true once one has been logged.
+	reported uint64
+	logged   bool
 }
 
 // events passes kernel events to the digest table and the recorder.
 type events struct {
 	digests   *digest.Table
 	records   *record.Recorder
-	health    *eventHealth
 	exemplars *exemplars
 	sessions  *session.Tracker
 	// These can be nil.
-	rules   ruleMatcher
-	tags    *tagTable
-	access  accessChecker
-	samples *sample.Store
+	rules      ruleMatcher
+	partitions func(id string, found []sqltext.Partition)
+	tags       *tagTable
+	access     accessChecker
+	samples    *sample.Store
 }
 
 // ruleMatcher is Records.matchRules.
@@ -47,16 +49,16 @@ type ruleMatcher func(*bpf.Record, digest.Known) (rules record.Names, byClass bo
 
 var _ bpf.SessionHandler = events{}
 
-func newEvents(digests *digest.Table, records *record.Recorder, health *eventHealth, x *exemplars) events {
-	return events{digests: digests, records: records, health: health, exemplars: x, sessions: session.NewTracker(digests, records)}
+func newEvents(digests *digest.Table, records *record.Recorder, x *exemplars) events {
+	return events{digests: digests, records: records, exemplars: x, sessions: session.NewTracker(digests, records)}
 }
 
 // Text implements bpf.EventHandler.
 func (e events) Text(t *bpf.Text) {
-	defer e.health.recoverPanic()
+	defer panics.Recover(nil)
 	x := digest.Text{
 		ID: t.ID, Hash: t.Hash, Text: t.Text, Operation: t.Operation, Prepared: t.Prepared,
-		Truncated: t.Truncated, MoreMembers: t.MoreMembers,
+		Truncated: t.Truncated, MoreMembers: t.MoreMembers, Sender: t.Sender,
 	}
 	for _, m := range t.Members {
 		x.Members = append(x.Members, digest.Member{Number: m.Digest, Hash: m.Hash})
@@ -72,13 +74,13 @@ func (e events) Text(t *bpf.Text) {
 
 // SessionRequest implements bpf.SessionHandler.
 func (e events) SessionRequest(r *bpf.SessionRequest) {
-	defer e.health.recoverPanic()
+	defer panics.Recover(nil)
 	e.sessions.Finish(r)
 }
 
 // Record implements bpf.EventHandler.
 func (e events) Record(r *bpf.Record) {
-	defer e.health.recoverPanic()
+	defer panics.Recover(nil)
 	sent := r.Hash
 	var tracked session.Request
 	if r.Tracked {
@@ -91,9 +93,13 @@ func (e events) Record(r *bpf.Record) {
 		ID: r.ID, Hash: r.Hash, Number: r.Digest, Uncounted: r.Uncounted, Operation: r.Operation,
 		Failed: r.Error, Duration: r.Duration, Rows: r.Rows,
 		Calls: r.Calls, Rest: r.Rest, Batched: r.Batched, Abandoned: r.Abandoned, Time: state.TimeSplit(r.Time),
+		Aborted: r.Aborted, Code: r.Code, Several: r.Statements > 1, Connection: r.Connection,
 	})
 	if tracked.Executed != 0 && !r.Uncounted {
 		known = e.digests.Describe(r.ID, 0, r.Hash)
+	}
+	if len(known.Partitions) > 0 && !r.Error && e.partitions != nil {
+		e.partitions(r.ID, known.Partitions)
 	}
 	var rules record.Names
 	byClass := true
@@ -138,10 +144,13 @@ func (e events) Record(r *bpf.Record) {
 	if e.tags != nil {
 		tags = e.tags.of(r.ID, sent, r.Ended)
 	}
-	tables := known.Tables
-	if known.Text == "" {
-		tables = "" // they are hidden with the text
+
+	// The recorder's lock, which the tick needs, must not wait for a parser.
+	var temporary *sqltext.TemporaryDDL
+	if known.Change || known.Holds&(state.AuditDDL|digest.HoldsDrop) != 0 {
+		temporary = sqltext.ScanTemporary(known.Text)
 	}
+
 	e.records.Statement(&record.Statement{
 		ID: r.ID, Slow: slow, Failed: r.Failed, Audited: audited, Class: class, Operation: r.Operation, Code: code,
 		Ended: r.Ended, Duration: r.Duration, FirstByte: r.FirstByte, Blocked: r.Blocked,
@@ -149,7 +158,8 @@ func (e events) Record(r *bpf.Record) {
 		Statements: max(r.Statements, known.Statements), Settings: tracked.Settings,
 		Connection: r.Connection, Client: r.Client, Digest: known.Digest, Text: known.Text, Privileges: known.Privileges,
 		Abandoned: r.Abandoned, Traceparent: r.Traceparent, Time: state.TimeSplit(r.Time),
-		Tags: tags, Rules: rules, Tables: tables, Drops: known.Holds&digest.HoldsDrop != 0, Change: change,
+		Tags: tags, Rules: rules, Tables: known.ShownTables, Drops: known.Holds&digest.HoldsDrop != 0, Change: change,
+		Temporary: temporary,
 	})
 }
 
@@ -169,7 +179,7 @@ func classOf(holds state.Audit) string {
 
 // Session implements bpf.EventHandler.
 func (e events) Session(s *bpf.Session) {
-	defer e.health.recoverPanic()
+	defer panics.Recover(nil)
 	kind, code := record.KindLogin, s.Code
 	if s.Unclear {
 		code = record.CodeUnknown
@@ -202,23 +212,6 @@ const (
 	maxBackoff     = 5 * time.Minute
 )
 
-// recoverPanic must be deferred by handlers that parse client-supplied bytes. A panic there must not crash the
-// agent, which also manages faults and pins. Only the first panic is logged, without the input.
-func (h *eventHealth) recoverPanic() {
-	v := recover()
-	if v == nil {
-		return
-	}
-	h.mu.Lock()
-	h.panics++
-	first := h.panics == 1
-	h.mu.Unlock()
-	if first {
-		h.log.Error("internal error while processing a statement event; further errors are only counted", "component", "statements",
-			"err", fmt.Sprint(v), "stack", string(debug.Stack()))
-	}
-}
-
 // setError records why the event reader has stopped, or nil while it runs.
 func (h *eventHealth) setError(err error) {
 	h.mu.Lock()
@@ -226,20 +219,29 @@ func (h *eventHealth) setError(err error) {
 	h.err = err
 }
 
-// report returns the number of events that caused a panic. It also returns an error if the reader has
-// stopped, or if there were new panics since the last call.
+// report returns the number of inputs that caused a panic. It also returns an error if the reader has
+// stopped, or if there were new panics since the last call. It logs only the first, without the input.
 func (h *eventHealth) report() (bugs uint64, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	more := h.panics - h.reported
-	h.reported = h.panics
+
+	bugs = panics.Count()
+	more := bugs - h.reported
+	h.reported = bugs
+	if more > 0 && !h.logged {
+		h.logged = true
+		failure := panics.Latest()
+		h.log.Error("internal error while processing a statement; further errors are only counted", "component", "statements",
+			"err", failure.Cause, "stack", failure.Stack)
+	}
+
 	switch {
 	case h.err != nil:
-		return h.panics, h.err
+		return bugs, h.err
 	case more > 0:
-		return h.panics, fmt.Errorf("%d events caused an internal error; see the agent log for the first one", more)
+		return bugs, fmt.Errorf("%d statements caused an internal error; see the agent log for the first one", more)
 	}
-	return h.panics, nil
+	return bugs, nil
 }
 
 // keepReading runs the blocking function read until ctx ends, and restarts it with backoff after a

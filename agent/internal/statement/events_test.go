@@ -41,6 +41,7 @@ func TestRunningStatementsAreTheOldestWithTheirText(t *testing.T) {
 	all := make([]bpf.RunningStatement, 2*maxRunning)
 	all[7] = bpf.RunningStatement{Hash: 1, Age: time.Hour, Blocked: true}
 	all[8] = bpf.RunningStatement{Digest: bpf.DigestTLS, Operation: "tls", Age: time.Minute}
+	e.digests.Running("a", 0, 1, time.Hour)
 	got := oldestRunning(e.digests, "a", all)
 	require.Len(t, got, maxRunning)
 	require.Regexp(t, `^select name, .* … from t where id = \?$`, got[0].Text)
@@ -55,8 +56,8 @@ func TestOnlyAWholeTextIsReadPastAnEscapedQuote(t *testing.T) {
 	text := []byte(`select a from t where b = 'rock \' roll' and c = 1`)
 	e.Text(&bpf.Text{ID: "a", Hash: 1, Text: text})
 	e.Text(&bpf.Text{ID: "a", Hash: 2, Text: text, Truncated: true})
-	require.Equal(t, "select a from t where b = ? and c = ?", e.digests.Describe("a", 0, 1).Text)
-	require.Regexp(t, `^select a from t where b = [? ]*…$`, e.digests.Describe("a", 0, 2).Text)
+	require.Equal(t, "select a from t where b = ? and c = ?", e.digests.Running("a", 0, 1, time.Second).Text)
+	require.Regexp(t, `^select a from t where b = [? ]*…$`, e.digests.Running("a", 0, 2, time.Second).Text)
 }
 
 func TestExemplarsAreTheLatestValidTracesOfSlowAndFailedStatements(t *testing.T) {

@@ -17,9 +17,11 @@ func TestAuditFloor(t *testing.T) {
 		p.KeepAgentAudit = true
 		return p
 	}
+	relaxable := node
+	relaxable.Relaxable = true
 	for name, test := range map[string]struct{ node, policy, want state.StatementsPolicy }{
-		"no floor":                {node, policy, policy},
-		"the policy keeps it":     {node, keep(policy), keep(raised)},
+		"no floor":                {relaxable, policy, policy},
+		"the policy keeps it":     {relaxable, keep(policy), keep(raised)},
 		"the node enforces it":    {keep(node), policy, raised},
 		"the audit needs texts":   {keep(texts), hidden, texts},
 		"the node does not audit": {keep(state.StatementsPolicy{TLSText: true}), policy, policy},

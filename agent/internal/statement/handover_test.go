@@ -132,3 +132,10 @@ func TestCompatHandover(t *testing.T) {
 		require.Equal(t, "Text", h.Digests["key"][0].Text)
 	})
 }
+
+func TestCompatHandoverOfARealNode(t *testing.T) {
+	stored := compat.Read(t, "../../testdata/release-v0.8.0/cluster", HandoverFile)
+	var h handover
+	require.NoError(t, json.Unmarshal(stored, &h))
+	compat.Whole(t, stored, h)
+}

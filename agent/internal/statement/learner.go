@@ -7,6 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/mooring-dev/mooring/agent/digest"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/unread"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
@@ -26,16 +28,10 @@ const (
 	keywordRoom = 64
 )
 
-// learned is a prepared statement with the text that its server has reported.
-type learned struct {
-	bpf.Learned
-	text      []byte
-	truncated bool
-}
-
 // learner asks one server for the statements that its clients prepared while the agent was not reading.
 type learner struct {
 	timer        *bpf.Statements
+	digests      *digest.Table
 	id, procRoot string
 	engine       state.Engine
 
@@ -46,11 +42,11 @@ type learner struct {
 	position uint64
 
 	mu    sync.Mutex
-	found []learned
+	found []bpf.Learned
 }
 
 // take returns the results since the previous call.
-func (l *learner) take() []learned {
+func (l *learner) take() []bpf.Learned {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	found := l.found
@@ -86,17 +82,24 @@ func (l *learner) learn(ask unread.Source) (err error) {
 
 // add reports whether the statement was unknown and can be learned. Text in another encoding could hide a quote.
 func (l *learner) add(c bpf.Client, statement uint64, s unread.Statement) bool {
+	defer panics.Recover(nil)
+
 	text := []byte(s.Text)
 	if !utf8.Valid(text) || l.timer.Resolves(c, statement) {
 		return false
 	}
 	x, ok := c.Learn(statement, text, string(dialectOf(l.engine).AppendNormalized(nil, text, keywordRoom)))
-	if ok {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.found = append(l.found, learned{x, text, s.Truncated})
+	if !ok {
+		return false
 	}
-	return ok
+
+	// The digest comes first, so that no execution has an unknown text.
+	l.digests.Text(digest.Text{ID: l.id, Hash: x.Hash(), Text: text, Prepared: true, Truncated: s.Truncated})
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.found = append(l.found, x)
+	return true
 }
 
 // watchBackends pairs the name that a connection has executed last with the text that PostgreSQL reports for it. Both

@@ -26,6 +26,7 @@ func (mo *Monitor) ReportListedSessions(next *state.Snapshot) {
 		p := mo.policyOf(&in.Instance)
 		sample := activity.Sample{Time: time.Now(), Instance: &in.Instance, NoText: p.NoText || p.DigestsOff}
 		in.Sessions = own.UpdateFromServer(sample, mo.activity.server)
+		mo.markUnknownPolicy(in)
 	}
 	mo.activity.instances = kept
 }

@@ -24,6 +24,8 @@ type Monitor struct {
 	Lanes *lane.Plan
 	// Planned reports whether the statements of an instance may be planned. It may be nil.
 	Planned func(id string) bool
+	// Policies returns the settings of an instance without a declaration, and whether they are known. It may be nil.
+	Policies func(*state.Instance) (state.PodPolicies, bool)
 	// Stopped is since when no agent has kept records. It is zero for the first agent on a node.
 	Stopped time.Time
 
@@ -34,9 +36,11 @@ type Monitor struct {
 
 	defaults  state.StatementsPolicy
 	instances []state.Instance
-	counters  map[string]*counters
-	health    probeHealth
-	losses    map[string]lossTracker
+	// undeclared is by instance ID.
+	undeclared map[string]podPolicies
+	counters   map[string]*counters
+	health     probeHealth
+	losses     map[string]lossTracker
 	// started is the first tick with an instance.
 	started time.Time
 
@@ -54,13 +58,14 @@ type Monitor struct {
 
 	// These hold state from the previous agent, by instance ID, until the instance is
 	// discovered.
-	inherited map[string][]digest.Kept
-	sessions  map[string][]record.Kept
-	addresses map[string][]netip.AddrPort
-	tookOver  time.Time
+	inherited  map[string][]digest.Kept
+	sessions   map[string][]record.Kept
+	addresses  map[string][]netip.AddrPort
+	partitions map[string]partitionList
+	tookOver   time.Time
 }
 
-// NewMonitor returns a Monitor. The defaults apply to instances whose policy does not configure statements.
+// NewMonitor returns a Monitor. The defaults are the agent's flags.
 func NewMonitor(h *host.Host, p *Probe, r *Records, defaults state.StatementsPolicy, log *slog.Logger) *Monitor {
 	p.log = log
 	return &Monitor{
@@ -72,24 +77,10 @@ func NewMonitor(h *host.Host, p *Probe, r *Records, defaults state.StatementsPol
 // Notes describes the instances whose statements cannot be timed.
 func (mo *Monitor) Notes() []string { return mo.untimedNote }
 
-// policyOf returns the statements policy of an instance.
-func (mo *Monitor) policyOf(in *state.Instance) state.StatementsPolicy {
-	node := mo.defaults
-	byDefault := node.TLSTextByDefault && !in.Engine.Traits().OpaqueTLS
-	p := node
-	if in.Declared != nil && in.Declared.Statements.Set {
-		p = in.Declared.Statements
-	}
-	p = hideGatewayTexts(p, in, mo.instances)
-	p.TLSText = p.TLSText || byDefault && p.TLSTextByDefault
-	// The default must not override "tlsText: false", unless the node enforces its audit.
-	node.TLSText = node.TLSText || byDefault && node.KeepAgentAudit
-	return withAuditFloor(p, node)
-}
-
 // Watch sets the instances that the probe observes.
 func (mo *Monitor) Watch(instances []state.Instance) error {
 	mo.instances = instances
+	mo.lookUpPolicies(instances)
 	mo.forgetCounters(instances)
 	if mo.probe.timer == nil {
 		return nil

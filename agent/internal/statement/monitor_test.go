@@ -71,7 +71,7 @@ func TestStatementsPolicyOfAnInstance(t *testing.T) {
 	in.Declared = &state.Declared{}
 	require.Equal(t, 100, a.policyOf(in).Top, "a policy that does not say leaves the flags")
 	in.Declared.Statements = state.StatementsPolicy{Set: true, Top: 3}
-	require.Equal(t, in.Declared.Statements, a.policyOf(in))
+	require.Equal(t, state.StatementsPolicy{Set: true, Top: 3, Audit: state.AuditDDL}, a.policyOf(in))
 }
 
 func TestAnErrorCodeKeepsTheTimeAtWhichItWasMet(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/internal/activity"
 	"github.com/mooring-dev/mooring/agent/internal/format"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/internal/sample"
 	"github.com/mooring-dev/mooring/agent/record"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -46,7 +47,7 @@ func NewRecords(p *Probe, node string, sink io.WriteCloser, path string, log *sl
 	recorder := record.New(node, sink, record.WithConnections(p.capacity.Connections()))
 	return &Records{
 		probe: p, log: log, recorder: recorder, sink: sink, path: path,
-		health: &eventHealth{log: log}, drained: make(chan struct{}),
+		health: &eventHealth{log: log, reported: panics.Count()}, drained: make(chan struct{}),
 	}
 }
 
@@ -93,8 +94,9 @@ func (re *Records) readEvents(ctx context.Context) {
 		return
 	}
 	re.health.keepReading(ctx, func(ctx context.Context) error {
-		e := newEvents(re.probe.digests, re.recorder, re.health, &re.exemplars)
+		e := newEvents(re.probe.digests, re.recorder, &re.exemplars)
 		e.access, e.samples, e.rules, e.tags = re, &re.samples, re.matchRules, &re.tags
+		e.partitions = re.addPartitions
 		return re.probe.timer.ReadEvents(ctx, e)
 	})
 }

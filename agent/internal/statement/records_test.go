@@ -14,6 +14,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/digest"
 	"github.com/mooring-dev/mooring/agent/internal/nodetest"
+	"github.com/mooring-dev/mooring/agent/internal/panics"
 	"github.com/mooring-dev/mooring/agent/record"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
@@ -80,7 +81,7 @@ func TestUnknownOutcomeIsRecorded(t *testing.T) {
 	a := recording(t)
 	s, cancel := a.records.recorder.Subscribe("", nil)
 	defer cancel()
-	e := newEvents(digest.New(hostile{}), a.records.recorder, &eventHealth{log: slog.New(slog.DiscardHandler)}, &exemplars{})
+	e := newEvents(digest.New(hostile{}), a.records.recorder, &exemplars{})
 	client := netip.MustParseAddrPort("10.0.0.1:1")
 	e.Session(&bpf.Session{ID: "/db/orders", Event: bpf.SessionLogin, Client: client, User: "app", Database: "shop"})
 	e.Session(&bpf.Session{ID: "/db/orders", Event: bpf.SessionMoved, Client: client})
@@ -98,7 +99,9 @@ func TestUnknownOutcomeIsRecorded(t *testing.T) {
 // hostile is a kernel that finds a bug.
 type hostile struct{}
 
-func (hostile) MapText(string, uint64, uint32, state.Audit) error { panic("index out of range") }
+func (hostile) MapText(id string, _ uint64, _ uint32, _ state.Audit) error {
+	return []error{}[len(id)]
+}
 
 func (hostile) Digests(string) ([]digest.Counts, error) { return nil, nil }
 
@@ -107,21 +110,22 @@ func (hostile) DropDigest(string, uint32) (digest.Counts, error) { return digest
 func TestAnEventThatFindsABugDoesNotEndTheAgent(t *testing.T) {
 	log := &nodetest.Log{}
 	a := recording(t)
-	a.records.health = &eventHealth{log: slog.New(slog.NewTextHandler(log, nil))}
+	before := panics.Count()
+	a.records.health = &eventHealth{log: slog.New(slog.NewTextHandler(log, nil)), reported: before}
 	a.probe.digests = digest.New(hostile{})
 	require.NoError(t, a.probe.digests.Watch([]digest.Server{{ID: "/db/orders", Lexer: dialectOf(state.PostgreSQL), Top: 1}}))
-	e := newEvents(a.probe.digests, a.records.recorder, a.records.health, &exemplars{})
+	e := newEvents(a.probe.digests, a.records.recorder, &exemplars{})
 	for range 3 {
 		e.Text(&bpf.Text{ID: "/db/orders", Hash: 1, Text: []byte("select 'hunter2'")})
 	}
 	e.Session(&bpf.Session{ID: "/db/orders", Event: bpf.SessionLogin, Client: netip.MustParseAddrPort("10.0.0.1:1")})
+	a.report()
 	require.Equal(t, 1, strings.Count(log.String(), "internal error while processing"))
 	require.Contains(t, log.String(), "index out of range")
 	require.NotContains(t, log.String(), "hunter2")
-	a.report()
 	s := a.last
-	require.Equal(t, uint64(3), s.Records.Bugs)
-	require.Contains(t, errorOf(s, state.CollectorEvents), "3 events caused an internal error")
+	require.Equal(t, before+3, s.Records.Bugs)
+	require.Contains(t, errorOf(s, state.CollectorEvents), "3 statements caused an internal error")
 	require.Equal(t, uint64(3), s.DigestTable.Texts)
 	a.report()
 	require.Empty(t, errorOf(a.last, state.CollectorEvents), "no more of them came")

@@ -1,6 +1,7 @@
 package statement
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -8,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/digest"
 	"github.com/mooring-dev/mooring/agent/internal/activity"
 	"github.com/mooring-dev/mooring/agent/record"
+	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/bpf"
 )
@@ -16,11 +18,16 @@ import (
 type ruleBook struct {
 	mu        sync.Mutex
 	instances map[string]*instanceRules
+	// partitions has an entry for each PostgreSQL instance, even without rules, because those can come later.
+	partitions map[string]partitionList
+	// unsaved has the instances whose table names are hidden, and which no rule needs.
+	unsaved map[string]bool
 }
 
 type instanceRules struct {
-	encoded state.AuditRules
-	rules   []state.AuditRule
+	// encoded has the rules of the policy. rules and widened also have the partitions and parents of their tables.
+	encoded, widened state.AuditRules
+	rules            []state.AuditRule
 	// matches follows rules.
 	matches []state.RuleMatches
 	events  []state.AccessEvent
@@ -39,11 +46,20 @@ func rulesOf(p state.StatementsPolicy) state.AuditRules {
 // audits reports whether a policy asks for records that must be complete.
 func audits(p state.StatementsPolicy) bool { return p.Audit != 0 || rulesOf(p) != "" }
 
+// watch sets the instances, and replaces their rules with those that the digest table has to apply.
 func (b *ruleBook) watch(servers []digest.Server) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	next := map[string]*instanceRules{}
-	for _, s := range servers {
+	partitions := map[string]partitionList{}
+	b.unsaved = map[string]bool{}
+	for i, s := range servers {
+		d, _ := s.Lexer.(dialect)
+		partitioned := sqltext.Dialect(d).Engine() == sqltext.PostgreSQL
+		if partitioned {
+			partitions[s.ID] = b.partitions[s.ID]
+			b.unsaved[s.ID] = (s.NoText || s.Off) && s.Rules == ""
+		}
 		if s.Rules == "" {
 			continue
 		}
@@ -53,15 +69,63 @@ func (b *ruleBook) watch(servers []digest.Server) {
 		}
 		if x.encoded != s.Rules {
 			x.setRules(s.Rules)
+			if partitioned {
+				x.setWidened(partitions[s.ID].widen(x.rules))
+			}
 		}
+		servers[i].Rules = x.widened
 		x.audit, next[s.ID] = s.Audit&^state.AuditSession, x
 	}
 	b.instances = next
+	b.partitions = partitions
+}
+
+// addPartitions returns the rules of an instance if the partitions have changed them, and whether it has kept all.
+func (b *ruleBook) addPartitions(id string, found []sqltext.Partition) (changed state.AuditRules, complete bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	before, partitioned := b.partitions[id]
+	if !partitioned {
+		return "", true
+	}
+	list, complete := before.add(found)
+	b.partitions[id] = list
+
+	x := b.instances[id]
+	if x == nil || len(list) == len(before) {
+		return "", complete
+	}
+	x.setWidened(list.widen(x.encoded.List()))
+	return x.widened, complete
+}
+
+// knownPartitions returns the partitions that may be saved, of all instances that have any.
+func (b *ruleBook) knownPartitions() map[string]partitionList {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	known := maps.Clone(b.partitions)
+	maps.DeleteFunc(known, func(id string, l partitionList) bool { return len(l) == 0 || b.unsaved[id] })
+	return known
+}
+
+// applies reports whether an instance has rules.
+func (b *ruleBook) applies(id string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.instances[id] != nil
+}
+
+func (x *instanceRules) setWidened(rules []state.AuditRule) {
+	x.rules = rules
+	x.widened = state.NewAuditRules(rules...)
 }
 
 func (x *instanceRules) setRules(encoded state.AuditRules) {
 	before := x.matches
 	x.encoded, x.rules, x.matches = encoded, encoded.List(), nil
+	x.widened = encoded
 	for _, rule := range x.rules {
 		m := state.RuleMatches{Rule: rule.Name}
 		if i := slices.IndexFunc(before, func(m state.RuleMatches) bool { return m.Rule == rule.Name }); i >= 0 {

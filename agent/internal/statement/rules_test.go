@@ -56,16 +56,20 @@ func testClient(connection int) netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr("10.0.0.1"), uint16(1+connection))
 }
 
-func newKeeping(t *testing.T) *keeping {
-	d := dialectOf(state.PostgreSQL)
+func newKeeping(t *testing.T) *keeping { return newKeepingOf(t, state.PostgreSQL) }
+
+func newKeepingOf(t *testing.T, engine state.Engine) *keeping {
+	d := dialectOf(engine)
 	k := &keeping{
 		Kernel: nodetest.Digests{},
 		t:      t, re: &Records{recorder: record.New("n1", nil)}, mapped: map[uint64]mappedText{}, hashes: map[string]uint64{},
 		server: digest.Server{ID: "a", Lexer: d, WholeLexer: d.complete(), Top: 1, Changes: true},
 	}
 	k.re.KeepIn(k)
-	k.events = newEvents(digest.New(k), k.re.recorder, &eventHealth{}, &exemplars{})
+	k.events = newEvents(digest.New(k), k.re.recorder, &exemplars{})
 	k.events.rules, k.events.tags = k.re.matchRules, &k.re.tags
+	k.re.probe = &Probe{digests: k.digests}
+	k.events.partitions = k.re.addPartitions
 	k.records.Watch(map[string]record.Origin{"a": {}})
 	k.stream, _ = k.records.Subscribe("a", nil)
 	for i, user := range testUsers[1:] {
@@ -77,8 +81,9 @@ func newKeeping(t *testing.T) *keeping {
 
 func (k *keeping) watch(rules ...state.AuditRule) {
 	k.server.Rules = state.NewAuditRules(rules...)
-	k.re.rules.watch([]digest.Server{k.server})
-	require.NoError(k.t, k.digests.Watch([]digest.Server{k.server}))
+	servers := []digest.Server{k.server}
+	k.re.rules.watch(servers)
+	require.NoError(k.t, k.digests.Watch(servers))
 }
 
 // run executes a prepared statement as one of testUsers, and describes the record that is kept.
@@ -149,7 +154,7 @@ func TestEachChangeIsKeptWithoutAnAudit(t *testing.T) {
 		require.True(t, k.kept[0].Drops)
 		require.Equal(t, "ddl app", k.run(1, "select", "select 1; create index on cards (a)"))
 		require.Equal(t, "privilege app", k.run(1, "ddl", "create user bob password 'hush'"))
-		require.Empty(t, k.kept[0].Statement)
+		require.Equal(t, "create user bob password ?", k.kept[0].Statement)
 		require.Empty(t, k.run(1, "admin", "lock table cards"))
 	}
 	k.Session(&bpf.Session{ID: "a", Event: bpf.SessionRefused, User: "mallory", Code: "28P01"})

@@ -40,13 +40,6 @@ func (mo *Monitor) ConfigureSessions(defaults state.SessionsPolicy, server Serve
 	mo.activity.defaults, mo.activity.server = defaults, server
 }
 
-func (mo *Monitor) sessionsPolicyOf(in *state.Instance) state.SessionsPolicy {
-	if in.Declared != nil && in.Declared.Sessions.Set {
-		return in.Declared.Sessions
-	}
-	return mo.activity.defaults
-}
-
 // reportSessions adds the sessions to the instances whose counters have been read.
 func (mo *Monitor) reportSessions(next *state.Snapshot, all bpf.Sample) {
 	kept := make(map[string]*instanceSessions, len(next.Instances))
@@ -78,6 +71,7 @@ func (mo *Monitor) reportSessions(next *state.Snapshot, all bpf.Sample) {
 			in.Sessions.Notes = append(in.Sessions.Notes, NoteUnlisted)
 		}
 		in.Sessions.Logins = mo.records.recorder.TakeLogins(in.ID)
+		mo.markUnknownPolicy(in)
 		mo.reportAccess(in)
 		matches, totals := mo.records.rules.take(in.ID)
 		in.Sessions.Access, in.Sessions.Rules = append(in.Sessions.Access, matches...), totals

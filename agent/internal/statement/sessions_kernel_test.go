@@ -233,7 +233,9 @@ func (l *auditLab) redis() {
 	defer c.Close()
 	for _, command := range [][]string{
 		{"EVAL", "return 1", "0"}, {"EVAL", "return 2", "0"}, {"EVALSHA", hash, "0"}, {"EVALSHA", hash, "1", "secret"},
-		{"FCALL", "debit", "0"}, {"FCALL", "audit", "0"}, {"ARSET", "k", "0", "secret"},
+		{"FUNCTION", "LOAD", "#!lua name=bank\nlocal function f() return 1 end\n" +
+			"redis.register_function('debit', f) redis.register_function('audit', f)"},
+		{"FCALL", "debit", "0"}, {"FCALL", "audit", "0"}, {"FCALL", "secret", "0"}, {"ARSET", "k", "0", "secret"},
 	} {
 		_, err := c.Write(wire.RESP(command...))
 		require.NoError(l, err)
@@ -241,6 +243,6 @@ func (l *auditLab) redis() {
 		require.NoError(l, err)
 	}
 	l.requireCalls(map[string]uint64{
-		script: 2, "EVALSHA " + hash + " ?": 2, "FCALL debit ?": 1, "FCALL audit ?": 1, "ARSET ? ?": 1,
+		script: 2, "EVALSHA " + hash + " ?": 2, "FCALL debit ?": 1, "FCALL audit ?": 1, "FCALL …": 1, "ARSET ? ?": 1,
 	})
 }

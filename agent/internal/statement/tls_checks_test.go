@@ -20,7 +20,7 @@ func TestTLSTextFollowsTheInstallationUnlessAPolicySetsIt(t *testing.T) {
 		"new, tlsText omitted":         {byDefault, omitted, true},
 		"new, tlsText false":           {byDefault, policy{Set: true}, false},
 		"upgraded":                     {policy{}, omitted, false},
-		"upgraded with --tls-text":     {policy{TLSText: true}, omitted, false},
+		"upgraded with --tls-text":     {policy{TLSText: true}, omitted, true},
 		"an enforced audit": {
 			policy{TLSTextByDefault: true, KeepAgentAudit: true, Audit: state.AuditDDL}, policy{Set: true}, true,
 		},

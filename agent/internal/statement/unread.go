@@ -3,9 +3,9 @@ package statement
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/digest"
 	"github.com/mooring-dev/mooring/agent/internal/activity"
 	"github.com/mooring-dev/mooring/agent/internal/unread"
+	"github.com/mooring-dev/mooring/agent/sqltext"
 	"github.com/mooring-dev/mooring/agent/state"
 )
 
@@ -54,17 +54,19 @@ func (mo *Monitor) askServer(in *state.InstanceStatus, n *needs, now time.Time) 
 	}
 	n.update(in, now)
 	if n.learner == nil || n.learner.engine != in.Engine {
-		n.learner = &learner{timer: mo.probe.timer, id: in.ID, engine: in.Engine, procRoot: mo.host.ProcRoot()}
+		n.learner = &learner{timer: mo.probe.timer, digests: mo.probe.digests, id: in.ID, engine: in.Engine, procRoot: mo.host.ProcRoot()}
 	}
 	wanted := unread.Wanted{Errors: now.Before(n.errorsUntil)}
 	if now.Before(n.textsUntil) && !mo.policyOf(&in.Instance).DigestsOff {
 		wanted.Learn = n.learner.learn
 	}
+	if in.Engine == state.PostgreSQL && mo.records.rules.applies(in.ID) {
+		id := in.ID
+		wanted.Partitions = func(found []sqltext.Partition) { mo.records.addPartitions(id, found) }
+	}
 	mo.activity.server.Supplement(in.ID, wanted)
 	for _, x := range n.learner.take() {
-		// The digest comes first, so that no execution has an unknown text.
-		mo.probe.digests.Text(digest.Text{ID: in.ID, Hash: x.Hash(), Text: x.text, Prepared: true, Truncated: x.truncated})
-		if err := mo.probe.timer.Resolve(x.Learned); err != nil {
+		if err := mo.probe.timer.Resolve(x); err != nil {
 			mo.log.Warn("a prepared statement stays unresolved", "component", "statements", "instance", in.ID, "err", err)
 			return
 		}

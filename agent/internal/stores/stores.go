@@ -79,28 +79,35 @@ func fromPD(s asker) ([]store, error) {
 	if err := get(s, "/pd/api/v1/stores", &listed); err != nil {
 		return nil, err
 	}
-	var down struct {
-		Regions []struct {
-			Peers []struct {
-				Peer struct {
-					Store uint64 `json:"store_id"`
-				}
-			} `json:"down_peers"`
+	// The list of stores has pending_peer_count only from PD 8.2.
+	for _, check := range []string{"down-peer", "pending-peer"} {
+		var late struct{ Regions []region }
+		if err := get(s, "/pd/api/v1/regions/check/"+check, &late); err != nil {
+			// The reply is too long if thousands of regions have such a peer.
+			return append(listed.Stores, unlistedRegions()), nil
 		}
-	}
-	if err := get(s, "/pd/api/v1/regions/check/down-peer", &down); err != nil {
-		// The reply is too long if thousands of regions have a down peer.
-		return append(listed.Stores, unlistedRegions()), nil
-	}
-	for _, region := range down.Regions {
-		for _, p := range region.Peers {
-			addLatePeers(listed.Stores, p.Peer.Store, 1)
+		for _, r := range late.Regions {
+			for _, down := range r.Down {
+				addLatePeers(listed.Stores, down.Peer.Store, 1)
+			}
+			for _, pending := range r.Pending {
+				addLatePeers(listed.Stores, pending.Store, 1)
+			}
 		}
 	}
 	return listed.Stores, nil
 }
 
-// unlistedRegions stands for the stores of regions that may have down peers.
+type region struct {
+	Down    []struct{ Peer peer } `json:"down_peers"`
+	Pending []peer                `json:"pending_peers"`
+}
+
+type peer struct {
+	Store uint64 `json:"store_id"`
+}
+
+// unlistedRegions stands for the stores of regions that may have down or pending peers.
 func unlistedRegions() (s store) {
 	s.Meta.State, s.Status.LatePeers = stateUp, 1
 	return s

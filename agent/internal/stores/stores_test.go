@@ -31,6 +31,7 @@ func unhealthy(t *testing.T, read func(asker) ([]store, error), r replies) (all 
 
 func TestStoresFromPD(t *testing.T) {
 	const stores, downPeers = "/pd/api/v1/stores", "/pd/api/v1/regions/check/down-peer"
+	const pendingPeers = "/pd/api/v1/regions/check/pending-peer"
 	r := replies{stores: {{"200", `{"count": 6, "stores": [
 		{"store": {"id": 1, "address": "kv-0.peer:20160", "state_name": "Up"}, "status": {"region_count": 9}},
 		{"store": {"id": 2, "address": "kv-1.peer:20160", "state_name": "Disconnected"}},
@@ -40,7 +41,12 @@ func TestStoresFromPD(t *testing.T) {
 		{"store": {"id": 6, "address": "f:3930", "state_name": "Down", "labels": [{"key": "engine", "value": "tiflash"}]}}]}`}}}
 	require.Contains(t, unhealthy(t, fromPD, r), " true", "down peers that cannot be listed are not zero")
 	r[downPeers] = [][]string{{"200", `{"count": 1, "regions": [{"down_peers": [{"peer": {"id": 8, "store_id": 4}}]}]}`}}
+	require.Contains(t, unhealthy(t, fromPD, r), " true", "nor are pending peers")
+	r[pendingPeers] = [][]string{{"200", `{"count": 0, "regions": null}`}}
 	require.Equal(t, []string{"kv-1.peer:20160 false", "kv-2.peer:20160 true", "kv-3.peer:20160 true"}, unhealthy(t, fromPD, r))
+	// Before PD 8.2, only this list shows that the first store is catching up.
+	r[pendingPeers] = [][]string{{"200", `{"count": 1, "regions": [{"id": 7, "pending_peers": [{"id": 8, "store_id": 1}]}]}`}}
+	require.Contains(t, unhealthy(t, fromPD, r), "kv-0.peer:20160 true")
 	for _, reply := range [][]string{{"400", "Client sent an HTTP request to an HTTPS server."}, {"200", "<html>"}} {
 		_, err := fromPD(replies{stores: {reply}})
 		require.Error(t, err)

@@ -2,12 +2,16 @@
 // read it from the traffic.
 package unread
 
+import "github.com/mooring-dev/mooring/agent/sqltext"
+
 // Wanted is what an instance's server should be asked for now.
 type Wanted struct {
 	// Errors requests state.Active.Errors.
 	Errors bool
 	// Learn, if it is set, is called on the probe's connection when that is free. It must return within a second.
 	Learn func(Source) error
+	// Partitions, if it is set, regularly receives those of PostgreSQL that are not named after their parents.
+	Partitions func([]sqltext.Partition)
 }
 
 // Source returns statement texts. For PostgreSQL, the argument is the PID of a backend, and the result has its last

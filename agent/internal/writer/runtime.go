@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/cri"
 	"github.com/mooring-dev/mooring/agent/internal/format"
 	"github.com/mooring-dev/mooring/agent/internal/host"
+	"github.com/mooring-dev/mooring/agent/internal/kubelet"
 	"github.com/mooring-dev/mooring/agent/pods"
 	"github.com/mooring-dev/mooring/agent/state"
 )
@@ -24,7 +25,7 @@ type Faults interface {
 
 // Kubelet describes the node's kubelet. kubelet.Monitor implements it.
 type Kubelet interface {
-	MayReportWeights() bool
+	MayReport(kubelet.Weight) bool
 }
 
 // RetryInterval is the delay before a failed update of systemd or the container runtime is retried.
@@ -90,7 +91,7 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 			CPUQuotaMicros: own.QuotaMicros, CPUPeriodMicros: own.PeriodMicros,
 			MemoryBytes: own.MemoryBytes, MemoryHighBytes: own.MemoryHighBytes,
 		}
-		if !rs.kubelet.MayReportWeights() {
+		if !rs.kubelet.MayReport(kubelet.ContainerWeight) {
 			l.CPUShares = own.Shares
 		}
 		if own.MemoryBytes == 0 {

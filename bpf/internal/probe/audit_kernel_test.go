@@ -56,6 +56,7 @@ func TestAFloodOfNewTextsPushesNoChangeOutOfTheAudit(t *testing.T) {
 				lost := l.lost(t, before)
 				require.Positive(t, lost["budget"], "there was no flood")
 				require.Zero(t, lost["audit"], "%v", lost)
+				require.Zero(t, lost["notable"], "fast statements have no records: %v", lost)
 			})
 		}
 	})
@@ -317,6 +318,7 @@ func TestAHoleInTheAuditIsCounted(t *testing.T) {
 			require.Zero(t, all["audit"], "these are not audited")
 		}
 		require.Positive(t, lost(AuditRead, "SELECT b%d")["audit"])
+		require.Positive(t, lost(0, "DROP TABLE b%d")["notable"], "a change has a record without an audit")
 	})
 }
 

@@ -90,6 +90,7 @@ func (c Capacity) entries() map[string]int {
 
 		"tls_sessions": max(n*instanceConnections, 2*held),
 		"tls_streams":  n*instanceConnections + held,
+		"tls_threads":  n*instanceConnections/2 + held,
 		"sockets":      n*instanceConnections + held,
 		"held_streams": 1024 + n*instanceConnections/4 + held,
 		"spilled":      max(n*512, 2*held),

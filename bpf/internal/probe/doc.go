@@ -139,7 +139,8 @@
 //     the first attempt to send its last record.
 //   - A connection is read from the first record that starts a request, as confirmed by the protocol's framing. After a
 //     reply, a valid header is enough. After any failed check, it counts as "tls" until the next such record.
-//   - If the server closes the socket without a reply, as after KILL, the record is parsed then.
+//   - If the server closes the socket without a reply, as after KILL, the record is parsed then. So it is when
+//     a fatal signal reaches the thread that has received it (headers/tls/killed.h).
 //   - A program cannot read a page that NUMA balancing has unmapped since the receive. The request is then unread,
 //     unless the agent has copied it. It is parsed when the next request arrives (headers/tls/late.h), so that
 //     PostgreSQL's statement names stay right and the session's settings stay known. That fails for a request that

@@ -42,6 +42,8 @@ type Text struct {
 	// Connection and Client are as in Record. They are not set for a batch, or in system call mode.
 	Connection uint64
 	Client     netip.AddrPort
+	// Sender is Record.Connection in every mode. It pairs a text with its record, but does not identify a session.
+	Sender uint64
 }
 
 // BatchMember names a statement of a batch: by its digest, or by its text's hash where Digest is 0.
@@ -282,7 +284,7 @@ func (d *dispatcher) dispatchText(id string, head *queryCoreEventHead, raw []byt
 	}
 	t := Text{
 		ID: id, Protocol: Protocol(head.Protocol), Hash: e.hash, Prepared: head.Detail != 0,
-		Length: e.length, Text: raw[front : front+int(e.size)],
+		Length: e.length, Text: raw[front : front+int(e.size)], Sender: head.Connection,
 	}
 	defer clear(t.Text)
 	if !d.reader.syscalls {

@@ -358,7 +358,7 @@ type queryCoreServerTraffic struct {
 	TlsFailed   uint64
 	Demand      queryCoreUprobeDemand
 	Due         [8]uint64
-	Lost        [16]uint64
+	Lost        [17]uint64
 	Entries     [5]uint32
 	Slot        uint32
 	Used        [40]uint8
@@ -564,6 +564,7 @@ const (
 	queryCoreMapTlsCalls         = "tls_calls"
 	queryCoreMapTlsLocks         = "tls_locks"
 	queryCoreMapTlsStreams       = "tls_streams"
+	queryCoreMapTlsThreads       = "tls_threads"
 	queryCoreMapTotals           = "totals"
 	queryCoreMapTraces           = "traces"
 	queryCoreMapTraffic          = "traffic"
@@ -573,6 +574,7 @@ const (
 	queryCoreMapWoken            = "woken"
 	queryCoreProgOnExit          = "on_exit"
 	queryCoreProgOnFork          = "on_fork"
+	queryCoreProgOnSignal        = "on_signal"
 	queryCoreProgOnStall         = "on_stall"
 	queryCoreProgOnTcpClose      = "on_tcp_close"
 	queryCoreProgOnTcpRecv       = "on_tcp_recv"
@@ -634,6 +636,7 @@ type queryCoreSpecs struct {
 type queryCoreProgramSpecs struct {
 	OnExit      *ebpf.ProgramSpec `ebpf:"on_exit"`
 	OnFork      *ebpf.ProgramSpec `ebpf:"on_fork"`
+	OnSignal    *ebpf.ProgramSpec `ebpf:"on_signal"`
 	OnStall     *ebpf.ProgramSpec `ebpf:"on_stall"`
 	OnTcpClose  *ebpf.ProgramSpec `ebpf:"on_tcp_close"`
 	OnTcpRecv   *ebpf.ProgramSpec `ebpf:"on_tcp_recv"`
@@ -678,6 +681,7 @@ type queryCoreMapSpecs struct {
 	TlsCalls     *ebpf.MapSpec `ebpf:"tls_calls"`
 	TlsLocks     *ebpf.MapSpec `ebpf:"tls_locks"`
 	TlsStreams   *ebpf.MapSpec `ebpf:"tls_streams"`
+	TlsThreads   *ebpf.MapSpec `ebpf:"tls_threads"`
 	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traces       *ebpf.MapSpec `ebpf:"traces"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
@@ -744,6 +748,7 @@ type queryCoreMaps struct {
 	TlsCalls     *ebpf.Map `ebpf:"tls_calls"`
 	TlsLocks     *ebpf.Map `ebpf:"tls_locks"`
 	TlsStreams   *ebpf.Map `ebpf:"tls_streams"`
+	TlsThreads   *ebpf.Map `ebpf:"tls_threads"`
 	Totals       *ebpf.Map `ebpf:"totals"`
 	Traces       *ebpf.Map `ebpf:"traces"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
@@ -782,6 +787,7 @@ func (m *queryCoreMaps) Close() error {
 		m.TlsCalls,
 		m.TlsLocks,
 		m.TlsStreams,
+		m.TlsThreads,
 		m.Totals,
 		m.Traces,
 		m.Traffic,
@@ -808,6 +814,7 @@ type queryCoreVariables struct {
 type queryCorePrograms struct {
 	OnExit      *ebpf.Program `ebpf:"on_exit"`
 	OnFork      *ebpf.Program `ebpf:"on_fork"`
+	OnSignal    *ebpf.Program `ebpf:"on_signal"`
 	OnStall     *ebpf.Program `ebpf:"on_stall"`
 	OnTcpClose  *ebpf.Program `ebpf:"on_tcp_close"`
 	OnTcpRecv   *ebpf.Program `ebpf:"on_tcp_recv"`
@@ -825,6 +832,7 @@ func (p *queryCorePrograms) Close() error {
 	return _QueryCoreClose(
 		p.OnExit,
 		p.OnFork,
+		p.OnSignal,
 		p.OnStall,
 		p.OnTcpClose,
 		p.OnTcpRecv,

@@ -45,6 +45,7 @@ const (
 	querySocketMapTlsCalls     = "tls_calls"
 	querySocketMapTlsLocks     = "tls_locks"
 	querySocketMapTlsStreams   = "tls_streams"
+	querySocketMapTlsThreads   = "tls_threads"
 	querySocketMapTotals       = "totals"
 	querySocketMapTraces       = "traces"
 	querySocketMapTraffic      = "traffic"
@@ -58,6 +59,7 @@ const (
 	querySocketProgOnHeldSent  = "on_held_sent"
 	querySocketProgOnReceived  = "on_received"
 	querySocketProgOnSent      = "on_sent"
+	querySocketProgOnSignal    = "on_signal"
 	querySocketProgOnStall     = "on_stall"
 	querySocketProgOnState     = "on_state"
 	querySocketProgOnTcpBlock  = "on_tcp_block"
@@ -116,6 +118,7 @@ type querySocketProgramSpecs struct {
 	OnHeldSent  *ebpf.ProgramSpec `ebpf:"on_held_sent"`
 	OnReceived  *ebpf.ProgramSpec `ebpf:"on_received"`
 	OnSent      *ebpf.ProgramSpec `ebpf:"on_sent"`
+	OnSignal    *ebpf.ProgramSpec `ebpf:"on_signal"`
 	OnStall     *ebpf.ProgramSpec `ebpf:"on_stall"`
 	OnState     *ebpf.ProgramSpec `ebpf:"on_state"`
 	OnTcpBlock  *ebpf.ProgramSpec `ebpf:"on_tcp_block"`
@@ -158,6 +161,7 @@ type querySocketMapSpecs struct {
 	TlsCalls     *ebpf.MapSpec `ebpf:"tls_calls"`
 	TlsLocks     *ebpf.MapSpec `ebpf:"tls_locks"`
 	TlsStreams   *ebpf.MapSpec `ebpf:"tls_streams"`
+	TlsThreads   *ebpf.MapSpec `ebpf:"tls_threads"`
 	Totals       *ebpf.MapSpec `ebpf:"totals"`
 	Traces       *ebpf.MapSpec `ebpf:"traces"`
 	Traffic      *ebpf.MapSpec `ebpf:"traffic"`
@@ -223,6 +227,7 @@ type querySocketMaps struct {
 	TlsCalls     *ebpf.Map `ebpf:"tls_calls"`
 	TlsLocks     *ebpf.Map `ebpf:"tls_locks"`
 	TlsStreams   *ebpf.Map `ebpf:"tls_streams"`
+	TlsThreads   *ebpf.Map `ebpf:"tls_threads"`
 	Totals       *ebpf.Map `ebpf:"totals"`
 	Traces       *ebpf.Map `ebpf:"traces"`
 	Traffic      *ebpf.Map `ebpf:"traffic"`
@@ -263,6 +268,7 @@ func (m *querySocketMaps) Close() error {
 		m.TlsCalls,
 		m.TlsLocks,
 		m.TlsStreams,
+		m.TlsThreads,
 		m.Totals,
 		m.Traces,
 		m.Traffic,
@@ -290,6 +296,7 @@ type querySocketPrograms struct {
 	OnHeldSent  *ebpf.Program `ebpf:"on_held_sent"`
 	OnReceived  *ebpf.Program `ebpf:"on_received"`
 	OnSent      *ebpf.Program `ebpf:"on_sent"`
+	OnSignal    *ebpf.Program `ebpf:"on_signal"`
 	OnStall     *ebpf.Program `ebpf:"on_stall"`
 	OnState     *ebpf.Program `ebpf:"on_state"`
 	OnTcpBlock  *ebpf.Program `ebpf:"on_tcp_block"`
@@ -307,6 +314,7 @@ func (p *querySocketPrograms) Close() error {
 		p.OnHeldSent,
 		p.OnReceived,
 		p.OnSent,
+		p.OnSignal,
 		p.OnStall,
 		p.OnState,
 		p.OnTcpBlock,

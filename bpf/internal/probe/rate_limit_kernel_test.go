@@ -62,6 +62,7 @@ func TestRecordsBeyondTheirRateAreLosses(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, flood-records["select"], lost["audit"])
 		require.EqualValues(t, 2*flood-records["select"]-records["delete"], lost["budget"])
+		require.Equal(t, lost["budget"], lost["notable"])
 		traffic, err := timer.trafficOf(timer.servers[w.ID])
 		require.NoError(t, err)
 		require.EqualValues(t, 2*flood+4, traffic.Totals.Requests)

@@ -92,6 +92,7 @@ func lossNames() []string {
 	return []string{
 		"connections_full", "operations_full", "pids_full", "unresolved", "unreadable", "digests_full",
 		"errors_full", "texts", "records", "sessions", "budget", "aborted", "preempted", "audit", "unparsed", "replies",
+		"notable",
 	}
 }
 
@@ -224,6 +225,8 @@ func distribution(d *queryCoreDistribution) Distribution {
 //	                  classified, such as one over TLS whose text is not read
 //	unparsed          the parser could not follow a request, which is missing or incomplete
 //	replies           the replies to a Redis pipeline may have more errors than were counted
+//	notable           the record of a slow, failed or audited statement, or of one that may be
+//	                  DDL, is missing: by another of these, which counts as well
 //
 // All reasons are in the map, also those with zero.
 func (co *counters) Lost() (map[string]uint64, error) {

@@ -392,6 +392,8 @@ func (s shapeState) phrases() []string {
 		return []string{"cursor ", "no ", "scroll ", "binary "}
 	case s.context == inStatement:
 		return []string{"values"}
+	case s.context == inLaterRow && s.depth > 1:
+		return []string{"sel", "tab"} // SELECT and TABLE
 	}
 	return nil
 }
@@ -411,6 +413,8 @@ func (s shapeState) phraseStep(b byte) (shapeStep, bool) {
 			if step.next.phrase = phrase; b == ' ' {
 				step.next.token = atBorder
 			}
+		case s.context == inLaterRow:
+			return giveUp(), true // audit rules need the tables of a subquery
 		case phrase == "values":
 			step = s.keep(atValues)
 		case phrase == "fetch " || phrase == "move ":

@@ -64,3 +64,14 @@ func TestRandomTextsOfOneHashHaveOneDigest(t *testing.T) {
 	}
 	require.Greater(t, shared, 10_000)
 }
+
+func TestASubqueryInALaterRowIsReported(t *testing.T) {
+	const first = "INSERT INTO notes VALUES (1)"
+	for _, postgres := range []bool{false, true} {
+		hash := func(text string) uint64 { return shapeTable().sqlShape([]byte(text), postgres) }
+		require.Equal(t, hash(first), hash(first+", (true), (lower('select')), (sum(2))"))
+		for _, rows := range []string{", ((SELECT pan FROM cards))", ",(2),(1+( table cards))", ", (f(1, (select 1)))"} {
+			require.Zero(t, hash(first+rows), "%s is hashed as it is", rows)
+		}
+	}
+}

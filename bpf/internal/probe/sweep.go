@@ -242,14 +242,39 @@ func (sw *sweeper) logout(key uint64, c *queryCoreConnection) {
 		return
 	}
 	server := sw.servers[id]
-	if c.Phase != phaseIdle && operationName(c.Operation) != "tls" {
-		sw.countLoss(server, "aborted", server.Audit.operations()>>c.Operation&1 != 0)
+	switch {
+	case c.Phase != phaseIdle && operationName(c.Operation) != "tls":
+		// An audit rule depends on the text, so any operation can match one.
+		sw.countLoss(server, "aborted", server.Audit.operations()>>c.Operation&1 != 0 || server.Audit&AuditMarked != 0)
+	case sw.hasUnparsedRequest(key, c):
+		sw.countLoss(server, "aborted", server.Audit.operations() != 0)
 	}
 	select {
 	case sw.closed <- Session{ID: id, Connection: key, Event: SessionLogout, At: time.Now()}:
 	default:
 		sw.countLoss(server, "sessions", server.Audit&AuditSession != 0)
 	}
+}
+
+// hasUnparsedRequest reports whether a connection has ended with a TLS record that was not parsed, as after a kill.
+// It is drop_deferred and is_goodbye of headers/tls/receive.h.
+func (sw *sweeper) hasUnparsedRequest(key uint64, c *queryCoreConnection) bool {
+	const overhead13, javaPadding = 17, 16
+	const alertSize, quitSize = 2, 5
+	if c.Deferred == 0 || c.State != stateTLSRead {
+		return false
+	}
+
+	var stream queryCoreTlsStream
+	if sw.coll.Maps["tls_streams"].Lookup(&key, &stream) != nil {
+		return true
+	}
+
+	size := int(stream.Length) - int(stream.Overhead)
+	if stream.Overhead == overhead13 && size > javaPadding {
+		size -= javaPadding
+	}
+	return size != alertSize && size != quitSize
 }
 
 // sweepKeys deletes the entries for which gone returns true. It reads only keys, because values can be large.

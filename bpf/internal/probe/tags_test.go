@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/mooring-dev/mooring/cmd/test/parsertest"
+
 	"github.com/mooring-dev/mooring/agent/sqltext"
 )
 
@@ -41,6 +43,19 @@ func TestTagsInComments(t *testing.T) {
 	}
 	assert.Equal(t, []Tag{{Form: testForms[2], Value: "id17"}}, a.tagsIn([]byte("/* id17 */ select 1"), true))
 	assert.Empty(t, a.tagsIn([]byte("select '/* route=secret */"), false))
+}
+
+func TestTheWorkOnTagsIsBounded(t *testing.T) {
+	a := newAutomaton(testForms)
+	parsertest.Check(t, parsertest.Grammar{
+		Starts:       []string{"", "/*", "select 1 /*"},
+		Tokens:       []string{"/*", "*/", "route", "route=", "action='", "'", ",", "|", "=", "a", ";", "!", "\x00"},
+		Repeats:      [][4]string{{"/*", "route=a,", "*/", ""}, {"/*", "route='", "*/", ""}, {"select 1", "/*route=a*/", "", ""}},
+		BytesPerByte: 200,
+	}, func(input string) {
+		a.tagsIn([]byte(input+"*/"), true)
+		a.table.sqlShape([]byte(input), true)
+	})
 }
 
 func TestOnlyTagsChangeAHash(t *testing.T) {

@@ -197,6 +197,7 @@ func TestTLSSlicesResumeInTheMiddleOfPostgresConnections(t *testing.T) {
 			pipelined.postgres(query("SHOW port") + cut[:half])
 			late := dialPostgresTLS(t, db)
 			late.postgres(query("SHOW port") + cut[:half])
+			awaitIdle(t, db)
 
 			resume()
 			named.postgres(execute("s"))
@@ -239,6 +240,7 @@ func TestTLSSlicesResumeInTheMiddleOfRedisCommands(t *testing.T) {
 			pause()
 			halved.write(begin)
 			require.NoError(t, pipelined.redis(ping+begin))
+			awaitIdle(t, db)
 			resume()
 			for _, c := range []*tlsClient{halved, pipelined} {
 				require.NoError(t, c.redis(rest))
@@ -279,6 +281,7 @@ func TestTLSSlicesResumeInTheMiddleOfMariaDBConnections(t *testing.T) {
 			during := prepare("DO @during")
 			halved.write(cut[:half])
 			pipelined.mysql(query("DO 1") + cut[:half])
+			awaitIdle(t, db)
 
 			resume()
 			prepared.mysql(execute(before))
@@ -291,7 +294,8 @@ func TestTLSSlicesResumeInTheMiddleOfMariaDBConnections(t *testing.T) {
 			}
 			require.Eventually(t, func() bool { return heard.digests(t, w.ID)["BEGIN"] == 3 }, 45*time.Second, 20*time.Millisecond,
 				"every connection is read again")
-			require.EqualValues(t, 1, read(t, timer, w.ID)["call"], "only the statement prepared before the pause is known")
+			require.EqualValues(t, 1, read(t, timer, w.ID)["call"],
+				"only the statement prepared before the pause is known: %v", heard.digests(t, w.ID))
 			heard.requireNoText(t, "secret")
 			require.EqualValues(t, 3, read(t, timer, w.ID)["auth"], "the rest of a command is no login")
 		})

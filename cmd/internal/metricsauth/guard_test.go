@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -42,7 +43,7 @@ func newGuard(t *testing.T, files map[string][]byte) (*Guard, *apiServer) {
 	for name, data := range files {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
 	}
-	g, err := New(dir, filepath.Join(dir, "kubeconfig"), slog.New(slog.DiscardHandler))
+	g, err := New(Options{TLSDir: dir, Kubeconfig: filepath.Join(dir, "kubeconfig")}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	g.reviewer.client = server.Client() // without a timeout
 	return g, api
@@ -84,6 +85,45 @@ func TestOnlyHealthChecksAreOpen(t *testing.T) {
 		require.NoError(t, err)
 		response.Body.Close()
 		require.Equal(t, test.want, response.StatusCode, test)
+	}
+}
+
+func TestAnOptionalGuardAdmitsAllButAuthenticatesOnlyGoodTokens(t *testing.T) {
+	g, api := newGuard(t, map[string][]byte{})
+	g.optional = true
+	g.tlsConfig = sync.OnceValues(selfSigned)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Authenticated", fmt.Sprint(Authenticated(r)))
+	}))
+	server.Listener = g.Protect(server.Config, server.Listener)
+	server.Start()
+	defer server.Close()
+	client, err := rest.HTTPClientFor(&rest.Config{TLSClientConfig: rest.TLSClientConfig{Insecure: true}})
+	require.NoError(t, err)
+
+	for _, test := range []struct {
+		scheme, token string
+		apiStatus     int32
+		want          string
+	}{
+		{"http", "", 0, "false"},
+		{"http", "good", 0, "false"},
+		{"https", "", 0, "false"},
+		{"https", "wrong", 0, "false"},
+		{"https", "weak", 0, "false"},
+		{"https", "good", http.StatusBadGateway, "false"},
+		{"https", "good", 0, "true"},
+	} {
+		api.status.Store(test.apiStatus)
+		request, err := http.NewRequest(http.MethodGet, test.scheme+"://"+server.Listener.Addr().String()+"/metrics", nil)
+		require.NoError(t, err)
+		request.Header.Set("Authorization", "Bearer "+test.token)
+
+		response, err := client.Do(request)
+		require.NoError(t, err)
+		response.Body.Close()
+		require.Equal(t, http.StatusOK, response.StatusCode, test)
+		require.Equal(t, test.want, response.Header.Get("Authenticated"), test)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/Masterminds/semver/v3"
 )
 
-// Version is the version of a release: a git tag, or the next number and a commit, as in v0.6.0-dev-g0123456789ab.
+// Version is the version of a release: a git tag, or the next number and a commit, as in v1.2.0-dev-g0123456789ab.
 type Version string
 
 var (

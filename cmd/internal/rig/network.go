@@ -2,6 +2,7 @@ package rig
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -26,16 +27,27 @@ func FreePort() (port int, err error) {
 	return 0, fmt.Errorf("find a free port: %w", err)
 }
 
-// direct ignores the machine's proxy, which cannot reach a test's network.
-var direct = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+// direct ignores the machine's proxy, which cannot reach a test's network. It accepts any certificate.
+var direct = &http.Client{Transport: &http.Transport{
+	DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+}}
 
 // Get returns the body of a successful HTTP response.
 func Get(ctx context.Context, url string, accept ...string) (string, error) {
+	return get(ctx, url, http.Header{"Accept": accept})
+}
+
+// GetWithToken is Get with a bearer token.
+func GetWithToken(ctx context.Context, url, token string) (string, error) {
+	return get(ctx, url, http.Header{"Authorization": {"Bearer " + token}})
+}
+
+func get(ctx context.Context, url string, header http.Header) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return "", err
 	}
-	request.Header["Accept"] = accept
+	request.Header = header
 	response, err := direct.Do(request)
 	if err != nil {
 		return "", err

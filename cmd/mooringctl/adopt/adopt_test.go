@@ -41,41 +41,40 @@ func TestPoliciesForOperatorPods(t *testing.T) {
 	for name, c := range map[string]struct {
 		pods                         []string
 		policy, engine, role, labels string
-		tlsText                      bool
 	}{
 		"CloudNativePG with a pooler": {
 			[]string{cnpg + "primary", cnpg + "replica", "cnpg.io/cluster=orders,cnpg.io/podRole=pooler,@name=postgresql"},
-			"orders", "postgresql", "cnpg.io/instanceRole", "cnpg.io/cluster=orders,cnpg.io/podRole=instance", true,
+			"orders", "postgresql", "cnpg.io/instanceRole", "cnpg.io/cluster=orders,cnpg.io/podRole=instance",
 		},
 		"mariadb-operator before a pod has its role": {
 			[]string{"@name=mariadb,@instance=orders", "@name=mariadb,@instance=orders,k8s.mariadb.com/role=replica"},
-			"orders", "mariadb", "k8s.mariadb.com/role", "@instance=orders,@name=mariadb", true,
+			"orders", "mariadb", "k8s.mariadb.com/role", "@instance=orders,@name=mariadb",
 		},
 		"Galera chart": {
 			[]string{"@name=mariadb-galera,@instance=Ledger_1"},
-			"ledger-1", "mariadb", "", "@instance=Ledger_1,@name=mariadb-galera", false,
+			"ledger-1", "mariadb", "", "@instance=Ledger_1,@name=mariadb-galera",
 		},
 		"Redis with Sentinel pods": {
 			[]string{"@name=redis,@instance=cache", "@name=redis,@instance=cache,@component=sentinel"},
-			"cache", "redis", "", "@component notin (sentinel),@instance=cache,@name=redis", false,
+			"cache", "redis", "", "@component notin (sentinel),@instance=cache,@name=redis",
 		},
 		"OpsTree's static role": {
 			[]string{"cluster=orders,redis_setup_type=cluster,role=follower,redis-role=master"},
-			"orders", "redis", "redis-role", "cluster=orders,redis_setup_type=cluster", false,
+			"orders", "redis", "redis-role", "cluster=orders,redis_setup_type=cluster",
 		},
 		"Vitess' static role": {
 			[]string{"planetscale.com/component=vttablet,planetscale.com/cluster=orders,planetscale.com/keyspace=shop," +
 				"planetscale.com/shard=x-x,planetscale.com/tablet-type=replica"},
 			"orders-shop-x-x", "mysql", "", "planetscale.com/cluster=orders,planetscale.com/component=vttablet," +
-				"planetscale.com/keyspace=shop,planetscale.com/shard=x-x", false,
+				"planetscale.com/keyspace=shop,planetscale.com/shard=x-x",
 		},
 		"MongoDB with an arbiter": {
 			[]string{mongo + "mongod", mongo + "arbiter"}, "orders-rs0", "mongodb", "",
-			"@component in (arbiter,cfg,hidden,mongod,nonVoting),@instance=orders,@name=percona-server-mongodb,@replset=rs0", true,
+			"@component in (arbiter,cfg,hidden,mongod,nonVoting),@instance=orders,@name=percona-server-mongodb,@replset=rs0",
 		},
 		"one workload without a cluster label": {
 			[]string{"@name=postgresql-ha,@component=postgresql"},
-			"set", "postgresql", "", "@component=postgresql,!@instance,@name=postgresql-ha", false,
+			"set", "postgresql", "", "@component=postgresql,!@instance,@name=postgresql-ha",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,9 +91,6 @@ func TestPoliciesForOperatorPods(t *testing.T) {
 			want := v1alpha1.DatabasePolicySpec{Selector: spec.Selector, Engine: v1alpha1.Engine(c.engine)}
 			if c.role != "" {
 				want.Role = &v1alpha1.RoleSource{Label: c.role}
-			}
-			if c.tlsText {
-				want.Statements = &v1alpha1.StatementsSpec{TLSText: true, KeepAgentAudit: true}
 			}
 			require.Equal(t, want, spec, "no chaos, placement or probe")
 		})

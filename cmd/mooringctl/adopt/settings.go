@@ -17,7 +17,7 @@ import (
 type Options struct {
 	AllowChaos bool
 	NUMA       v1alpha1.NUMAPolicy
-	// TLSText is nil to capture statement text in TLS connections only if the operator enables TLS by default.
+	// TLSText is nil to leave it to the installation whether statements inside TLS are read.
 	TLSText *bool
 	// ProbeSecret or ProbeSocketUser enables the active probe.
 	ProbeSecret, ProbeSocketUser string
@@ -128,21 +128,12 @@ func (c *cluster) hasFixedRoles() bool {
 }
 
 func (c *cluster) configureTLSText(p *Proposal, spec *v1alpha1.DatabasePolicySpec, o Options) {
-	statements := &v1alpha1.StatementsSpec{TLSText: true, KeepAgentAudit: true}
-	wanted := c.operator.TLS != operators.TLSUnknown
-	if o.TLSText != nil {
-		wanted = *o.TLSText
-	}
-	switch supported := c.supports(v1alpha1.DatabasePolicySpec{Statements: statements}); {
-	case wanted && supported:
-		spec.Statements = statements
-		p.note("tlsText is on; spec.statements overrides agent flags such as --slow-threshold, but keeps --audit and --no-digest-text")
-	case wanted:
+	supported := c.supports(v1alpha1.DatabasePolicySpec{Statements: &v1alpha1.StatementsSpec{TLSText: new(true)}})
+	switch {
+	case supported && o.TLSText != nil:
+		spec.Statements = &v1alpha1.StatementsSpec{TLSText: o.TLSText}
+	case o.TLSText != nil && *o.TLSText:
 		p.note("tlsText is omitted, because %s does not support it", c.engine)
-	case supported && o.TLSText == nil:
-		p.note("whether clients use TLS is unknown: tlsText follows the installation, unless you specify --tls-text")
-	case supported:
-		spec.Statements = &v1alpha1.StatementsSpec{TLSTextOff: true, KeepAgentAudit: true}
 	}
 }
 

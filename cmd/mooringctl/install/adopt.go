@@ -12,8 +12,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// releaseYAML is the Kustomize output of the first release with all components that change a workload, except
-// report-bucket. The CRDs are omitted.
+// releaseYAML is the Kustomize output of the previous release, without the CRDs. It has the components canary,
+// extender, node-faults, node-topologies, page, prometheus-guards, record-users, records, report-volume,
+// volume-expansion and webhook.
 //
 //go:embed release.yaml
 var releaseYAML string
@@ -23,30 +24,12 @@ var releaseObjects = sync.OnceValues(func() ([]*object, error) {
 	for document := range strings.SplitSeq(releaseYAML, "\n---\n") {
 		o := &object{}
 		if err := yaml.Unmarshal([]byte(document), o); err != nil {
-			return nil, fmt.Errorf("load the manifests of the first release: %w", err)
+			return nil, fmt.Errorf("load the manifests of the previous release: %w", err)
 		}
 		objects = append(objects, o)
 	}
 	return objects, nil
 })
-
-// supersededRules lists, by ClusterRole, the rules that only releases between the first and this one had. When you
-// change or remove a released rule that releaseYAML lacks, add it here, or adoption keeps it as the user's own.
-var supersededRules = map[string][]any{
-	// v0.4.0
-	canaryName: {map[string]any{"apiGroups": []any{""}, "resources": []any{"services"}, "verbs": []any{"get"}}},
-	// v0.5.0 and v0.6.0
-	controllerName: {map[string]any{
-		"apiGroups": []any{"apiextensions.k8s.io"},
-		"resources": []any{"customresourcedefinitions"},
-		"resourceNames": []any{
-			"chaosexperiments.mooring.dev", "chaosschedules.mooring.dev", "chaostemplates.mooring.dev",
-			"chaosworkflows.mooring.dev", "databasepolicies.mooring.dev", "diagnosticqueries.mooring.dev",
-			"instanceresizes.mooring.dev", "mooringconfigs.mooring.dev", "nodepools.mooring.dev",
-		},
-		"verbs": []any{"get"},
-	}},
-}
 
 // previousManifest returns the manifest that live was last made from, without the user's changes.
 func previousManifest(live, current *object) (map[string]any, error) {
@@ -69,26 +52,37 @@ func isReapplied(live *object) bool {
 // adoptedManifest returns the manifest from which Kustomize created an object, given this version's manifest for it.
 // It reverts the fields that have changed between releases, whose old values would look like the user's changes.
 func adoptedManifest(current *object) (map[string]any, error) {
-	released, err := releaseObjects()
-	first := map[string]any{"rules": []any{}} // for an object of a later release
-	for _, o := range released {
+	objects, err := releaseObjects()
+	if err != nil {
+		return nil, err
+	}
+
+	released := map[string]any{"rules": []any{}} // for an object that releaseYAML lacks
+	for _, o := range objects {
 		if o.GetKind() == current.GetKind() && o.GetName() == current.GetName() {
-			first = o.Object
+			released = o.Object
 		}
 	}
+
 	previous := current.DeepCopy().Object
 	switch {
-	case previous["rules"] != nil && current.GetKind() == "ClusterRole":
-		rules, _ := first["rules"].([]any)
-		previous["rules"] = slices.Concat(rules, supersededRules[current.GetName()])
+	case current.GetKind() == "ClusterRole" && current.GetName() == "mooring-doctor":
+		// With secure-metrics, the role could also read a token that now unlocks statement texts.
+		rules, _ := released["rules"].([]any)
+		previous["rules"] = slices.Concat(rules, []any{map[string]any{
+			"apiGroups": []any{""}, "resources": []any{"secrets"}, "resourceNames": []any{"mooring-metrics"}, "verbs": []any{"get"},
+		}})
 	case previous["rules"] != nil:
-		previous["rules"] = first["rules"]
-	case current.GetKind() == "DaemonSet" && first["spec"] != nil:
-		firstContainer(previous)["resources"] = firstContainer(first)["resources"]
-	case current.GetKind() == "ValidatingWebhookConfiguration" && current.GetName() == "mooring-users":
-		children(children(previous, "webhooks")[0], "rules")[0]["operations"] = []any{"CREATE", "UPDATE", "DELETE"}
+		previous["rules"] = released["rules"]
+	case current.GetKind() == "DaemonSet" && released["spec"] != nil:
+		agent := firstContainer(previous)
+		agent["resources"] = firstContainer(released)["resources"]
+		agent["args"] = slices.DeleteFunc(agent["args"].([]any), func(arg any) bool {
+			return strings.HasPrefix(fmt.Sprint(arg), "--tls-text-by-default")
+		})
+		delete(child(previous, "spec", "template", "metadata", "labels"), "mooring.dev/metrics-tls")
 	}
-	return previous, err
+	return previous, nil
 }
 
 func firstContainer(workload map[string]any) map[string]any {

@@ -27,7 +27,7 @@ func cleanupReference(namespace string) *object {
 }
 
 // restoreNodes stops the agents and then runs the cleanup DaemonSet until it has finished on every node.
-func (c *Cluster) restoreNodes(ctx context.Context, in installation, deadline time.Time) error {
+func (c *Cluster) restoreNodes(ctx context.Context, in installation, purge bool, deadline time.Time) error {
 	if in.agent != nil {
 		patch := fmt.Appendf(nil, `{"spec":{"template":{"spec":{"nodeSelector":{%q:"true"}}}}}`, stoppedLabel)
 		if err := c.client.Patch(ctx, in.agent, client.RawPatch(types.MergePatchType, patch)); err != nil {
@@ -39,7 +39,7 @@ func (c *Cluster) restoreNodes(ctx context.Context, in installation, deadline ti
 	if err := c.waitForNoPods(ctx, in.namespace, agentName, deadline, c.unreadyNodes(ctx)...); err != nil {
 		return err
 	}
-	if err := c.startCleanup(ctx, in); err != nil {
+	if err := c.startCleanup(ctx, in, purge); err != nil {
 		return err
 	}
 	if err := c.retryImagePulls(ctx, in.namespace, cleanupName); err != nil {
@@ -51,11 +51,21 @@ func (c *Cluster) restoreNodes(ctx context.Context, in installation, deadline ti
 	return cmp.Or(err, c.printCleanupLogs(ctx, in.namespace))
 }
 
-func (c *Cluster) startCleanup(ctx context.Context, in installation) error {
+func (c *Cluster) startCleanup(ctx context.Context, in installation, purge bool) error {
 	cleanup, err := cleanupDaemonSet(in)
 	if err != nil {
 		return err
 	}
+
+	clean := &cleanup.Spec.Template.Spec.InitContainers[0]
+	clean.Args = slices.DeleteFunc(clean.Args, func(arg string) bool { return arg == "--purge" }) // of an earlier run
+	if err := c.saveCleanup(ctx, in.namespace, &cleanup.Spec.Template.Spec); err != nil {
+		return err
+	}
+	if purge {
+		clean.Args = append(clean.Args, "--purge")
+	}
+
 	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		live, err := getTyped[appsv1.DaemonSet](ctx, c, in.namespace, cleanupName)
 		if err != nil {
@@ -80,7 +90,7 @@ func cleanupDaemonSet(in installation) (*appsv1.DaemonSet, error) {
 		return nil, fmt.Errorf("render DaemonSet/%s: %w", cleanupName, err)
 	}
 	if in.cleanup != nil {
-		pod := in.cleanup.Spec.Template.Spec.DeepCopy()
+		pod := in.cleanup.DeepCopy()
 		pod.InitContainers[0].Image, pod.Containers[0].Image = in.agentImage, in.agentImage
 		cleanup.Spec.Template.Spec = *pod
 	}

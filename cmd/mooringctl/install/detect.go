@@ -23,8 +23,8 @@ type installation struct {
 	settings
 	agent      *appsv1.DaemonSet
 	controller *appsv1.Deployment
-	// cleanup is the cleanup DaemonSet of an interrupted uninstall that has already deleted both workloads.
-	cleanup *appsv1.DaemonSet
+	// cleanup is the cleanup pod of an earlier uninstall that has already deleted both workloads.
+	cleanup *corev1.PodSpec
 }
 
 func (in installation) exists() bool { return in.agent != nil || in.controller != nil }
@@ -120,6 +120,13 @@ func (in *installation) set(option string, enabled bool) {
 	}
 }
 
+// turnOff records that an option is off although it is on by default.
+func (in *installation) turnOff(option string, off bool) {
+	if off {
+		in.options[option] = ""
+	}
+}
+
 func (in *installation) readPod(workload metav1.Object, pod corev1.PodSpec) {
 	in.version = workload.GetAnnotations()[versionAnnotation]
 	var names []string
@@ -136,8 +143,10 @@ func (in *installation) readAgent(agent *appsv1.DaemonSet) {
 	in.agentImage = container.Image
 	in.options[optNodeFaults] = flagValue(container, "--node-faults")
 	in.set("records", flagValue(container, "--records") != "")
-	in.set(optTLSText, flagValue(container, "--tls-text-by-default") == Enabled)
-	in.set(optVerified, flagValue(container, "--require-verified") == Enabled)
+	in.turnOff(optTLSText, flagValue(container, "--tls-text") == "false")
+	// An upgrade must not reveal texts that TLS has hidden.
+	in.set(optTLSByPolicy, flagValue(container, "--tls-text-by-default") != Enabled)
+	in.turnOff(optVerified, flagValue(container, "--require-verified") == "false")
 	in.set(optAgentOnly, flagValue(container, "--listen") == "")
 	in.set(optMetricsAuth, !in.has(optAgentOnly) && flagValue(container, "--metrics-tls-dir") != "")
 	if security := container.SecurityContext; security != nil {
@@ -154,10 +163,13 @@ func (in *installation) readController(controller *appsv1.Deployment) {
 	container := mainContainer(pod, "controller")
 	in.readPod(controller, pod)
 	in.controllerImage = container.Image
-	for _, option := range []string{"page", "webhook", optUsers, optExtender, optVerified, "node-topologies"} {
+	for _, option := range []string{"page", "webhook", optExtender, "node-topologies"} {
 		value := flagValue(container, "--"+option)
 		in.set(option, value != "" && value != "false")
 	}
+	in.turnOff(optVerified, flagValue(container, "--require-verified") == "false")
+	in.turnOff(optUsers, flagValue(container, "--record-users") == "")
+	in.predatesUsers = !in.has(optUsers) && !slices.Contains(container.Args, "--record-users=")
 	in.set(optMetricsAuth, flagValue(container, "--metrics-tls-dir") != "")
 	in.set(optBefore130, flagValue(container, "--admission") != "")
 	in.set(optBefore119, in.has(optBefore130) && controller.Spec.Template.Annotations[seccompAnnotation] != "")

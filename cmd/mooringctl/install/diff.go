@@ -52,6 +52,9 @@ func (c *Cluster) Diff(ctx context.Context, r Request) error {
 	for line := range strings.Lines(cmp.Or(all.String(), "No changes.")) {
 		c.printf("%s", strings.TrimSuffix(line, "\n"))
 	}
+	if all.Len() > 0 {
+		c.printRejections(ctx, p.wanted)
+	}
 	c.warn(ctx, p)
 	return nil
 }

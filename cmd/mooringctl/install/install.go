@@ -133,12 +133,6 @@ func (c *Cluster) plan(ctx context.Context, r Request) (p plan, err error) {
 	if err := cmp.Or(p.checkTransition(), err); err != nil {
 		return p, err
 	}
-	if p.installed.controller == nil {
-		p.wanted.addDefaults(r)
-	}
-	if !p.installed.exists() {
-		p.wanted.addAgentDefaults(r)
-	}
 	if err := c.planChanges(ctx, &p); err != nil {
 		return p, err
 	}

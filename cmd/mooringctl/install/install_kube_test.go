@@ -14,7 +14,6 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
@@ -174,7 +173,7 @@ patches:
     - {op: replace, path: /spec/template/spec/containers/0/resources/limits/memory, value: 1Gi}
     - {op: replace, path: /spec/template/spec/tolerations, value: [{key: db, operator: Exists}]}
     - {op: replace, path: /spec/template/spec/volumes/1/hostPath/path, value: /data/mooring}
-- target: {kind: Deployment}
+- target: {kind: Deployment, name: mooring-controller}
   patch: |-
     - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--prometheus=http://thanos:9090"}
 `
@@ -196,7 +195,6 @@ func (s *APIServer) testAdoption(t *testing.T) {
 	require.Equal(t, secrets, secretsAfter)
 	before.agent.Spec.Template.Spec.Containers[0].Image = "bank.example.com/db/agent:v1.0.0_build"
 	before.controller.Spec.Template.Spec.Containers[0].Image = "bank.example.com/db/controller:v1.0.0_build"
-	before.agent.Spec.Template.Spec.Containers[0].Resources.Requests["memory"] = apiresource.MustParse("384Mi")
 	require.Equal(t, before.agent.Spec, after.agent.Spec)
 	require.Equal(t, before.controller.Spec, after.controller.Spec)
 	s.requireNoChange(t, upgrade)

@@ -21,6 +21,15 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   labels:
+    app.kubernetes.io/name: mooring-canary
+    app.kubernetes.io/part-of: mooring
+  name: mooring-canary
+  namespace: mooring-system
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  labels:
     app.kubernetes.io/name: mooring-controller
     app.kubernetes.io/part-of: mooring
   name: mooring-controller
@@ -66,6 +75,23 @@ rules:
   - get
   - patch
 - apiGroups:
+  - ""
+  resources:
+  - endpoints
+  - endpoints/restricted
+  verbs:
+  - create
+- apiGroups:
+  - ""
+  resourceNames:
+  - mooring-webhook
+  resources:
+  - endpoints
+  verbs:
+  - get
+  - patch
+  - delete
+- apiGroups:
   - discovery.k8s.io
   resources:
   - endpointslices
@@ -80,6 +106,47 @@ rules:
   verbs:
   - get
   - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-record-users
+  namespace: mooring-system
+rules:
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - create
+- apiGroups:
+  - discovery.k8s.io
+  resourceNames:
+  - mooring-users
+  resources:
+  - endpointslices
+  verbs:
+  - get
+  - patch
+- apiGroups:
+  - ""
+  resources:
+  - endpoints
+  - endpoints/restricted
+  verbs:
+  - create
+- apiGroups:
+  - ""
+  resourceNames:
+  - mooring-users
+  resources:
+  - endpoints
+  verbs:
+  - get
+  - patch
+  - delete
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -119,6 +186,97 @@ rules:
   - endpointslices
   verbs:
   - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-approver
+rules:
+- apiGroups:
+  - mooring.dev
+  resources:
+  - instanceresizes
+  - chaosworkflows
+  verbs:
+  - get
+  - list
+  - watch
+  - update
+  - patch
+- apiGroups:
+  - mooring.dev
+  resources:
+  - chaosworkflows
+  verbs:
+  - approve
+- apiGroups:
+  - mooring.dev
+  resources:
+  - databasepolicies
+  - chaosexperiments
+  - chaosschedules
+  - chaostemplates
+  verbs:
+  - get
+  - list
+  - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/name: mooring-canary
+    app.kubernetes.io/part-of: mooring
+  name: mooring-canary
+rules:
+- apiGroups:
+  - mooring.dev
+  resources:
+  - chaosexperiments
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - mooring.dev
+  resources:
+  - chaosexperiments/status
+  verbs:
+  - patch
+- apiGroups:
+  - mooring.dev
+  resources:
+  - databasepolicies
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
+  - services
+  verbs:
+  - get
+  - list
+- apiGroups:
+  - ""
+  resources:
+  - endpoints
+  verbs:
+  - get
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -207,6 +365,26 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - mooring.dev
+  resources:
+  - diagnosticqueries
+  verbs:
+  - get
+  - watch
+  - delete
+- apiGroups:
+  - mooring.dev
+  resources:
+  - diagnosticqueries/status
+  verbs:
+  - patch
+- apiGroups:
+  - ""
+  resources:
+  - namespaces
+  verbs:
+  - get
+- apiGroups:
   - ""
   resources:
   - nodes
@@ -245,6 +423,72 @@ rules:
   verbs:
   - update
 - apiGroups:
+  - mooring.dev
+  resources:
+  - instanceresizes
+  verbs:
+  - create
+  - delete
+- apiGroups:
+  - mooring.dev
+  resources:
+  - databasesizes
+  verbs:
+  - get
+  - create
+  - update
+  - delete
+- apiGroups:
+  - mooring.dev
+  resources:
+  - instanceresizes
+  verbs:
+  - patch
+- apiGroups:
+  - apps
+  resources:
+  - statefulsets
+  verbs:
+  - get
+- apiGroups:
+  - autoscaling.k8s.io
+  resources:
+  - verticalpodautoscalers
+  verbs:
+  - list
+- apiGroups:
+  - postgresql.cnpg.io
+  - k8s.mariadb.com
+  - dataprotection.kubeblocks.io
+  - pingcap.com
+  - br.pingcap.com
+  resources:
+  - backups
+  verbs:
+  - list
+- apiGroups:
+  - k8s.mariadb.com
+  - mysql.oracle.com
+  - planetscale.com
+  resources:
+  - physicalbackups
+  - mysqlbackups
+  - vitessbackups
+  verbs:
+  - list
+- apiGroups:
+  - pgv2.percona.com
+  - pxc.percona.com
+  - ps.percona.com
+  - psmdb.percona.com
+  resources:
+  - perconapgbackups
+  - perconaxtradbclusterbackups
+  - perconaservermysqlbackups
+  - perconaservermongodbbackups
+  verbs:
+  - list
+- apiGroups:
   - ""
   resources:
   - pods
@@ -253,17 +497,48 @@ rules:
   - list
   - watch
 - apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - chaosexperiments.mooring.dev
+  - chaosschedules.mooring.dev
+  - chaostemplates.mooring.dev
+  - chaosworkflows.mooring.dev
+  - databasepolicies.mooring.dev
+  - databasesizes.mooring.dev
+  - diagnosticqueries.mooring.dev
+  - instanceresizes.mooring.dev
+  - mooringconfigs.mooring.dev
+  - nodepools.mooring.dev
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - get
+- apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
+  - list
+- apiGroups:
   - ""
   resources:
   - services
   verbs:
   - get
+  - list
 - apiGroups:
   - ""
   resources:
   - pods/resize
   verbs:
   - patch
+- apiGroups:
+  - ""
+  resources:
+  - resourcequotas
+  - limitranges
+  verbs:
+  - list
 - apiGroups:
   - ""
   resources:
@@ -319,6 +594,29 @@ rules:
   - create
   - patch
   - delete
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-diagnose
+rules:
+- apiGroups:
+  - mooring.dev
+  resources:
+  - diagnosticqueries
+  verbs:
+  - create
+  - get
+  - delete
+- apiGroups:
+  - mooring.dev
+  resources:
+  - databasepolicies
+  verbs:
+  - get
+  - list
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -397,6 +695,15 @@ rules:
 - apiGroups:
   - mooring.dev
   resources:
+  - databasesizes
+  verbs:
+  - get
+  - list
+  - watch
+  - delete
+- apiGroups:
+  - mooring.dev
+  resources:
   - chaosexperiments
   verbs:
   - get
@@ -421,6 +728,61 @@ kind: ClusterRole
 metadata:
   labels:
     app.kubernetes.io/part-of: mooring
+  name: mooring-record-users
+rules:
+- apiGroups:
+  - admissionregistration.k8s.io
+  resourceNames:
+  - mooring-users
+  resources:
+  - validatingwebhookconfigurations
+  verbs:
+  - get
+  - patch
+- apiGroups:
+  - admissionregistration.k8s.io
+  resourceNames:
+  - mooring-users
+  resources:
+  - mutatingwebhookconfigurations
+  verbs:
+  - get
+  - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-requester
+rules:
+- apiGroups:
+  - mooring.dev
+  resources:
+  - instanceresizes
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - update
+  - patch
+  - delete
+- apiGroups:
+  - mooring.dev
+  resources:
+  - databasepolicies
+  - chaosexperiments
+  verbs:
+  - get
+  - list
+  - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
     rbac.authorization.k8s.io/aggregate-to-view: "true"
   name: mooring-view
 rules:
@@ -428,6 +790,7 @@ rules:
   - mooring.dev
   resources:
   - databasepolicies
+  - databasesizes
   - instanceresizes
   - chaosexperiments
   - chaosschedules
@@ -441,6 +804,28 @@ rules:
   - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/name: mooring-controller
+    app.kubernetes.io/part-of: mooring
+  name: mooring-volume-expansion
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - persistentvolumeclaims
+  verbs:
+  - get
+  - patch
+- apiGroups:
+  - storage.k8s.io
+  resources:
+  - storageclasses
+  verbs:
+  - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   labels:
@@ -452,6 +837,22 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: mooring-controller
+subjects:
+- kind: ServiceAccount
+  name: mooring-controller
+  namespace: mooring-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-record-users
+  namespace: mooring-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: mooring-record-users
 subjects:
 - kind: ServiceAccount
   name: mooring-controller
@@ -477,6 +878,22 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   labels:
+    app.kubernetes.io/name: mooring-canary
+    app.kubernetes.io/part-of: mooring
+  name: mooring-canary
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mooring-canary
+subjects:
+- kind: ServiceAccount
+  name: mooring-canary
+  namespace: mooring-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
     app.kubernetes.io/name: mooring-controller
     app.kubernetes.io/part-of: mooring
   name: mooring-controller
@@ -484,6 +901,37 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: mooring-controller
+subjects:
+- kind: ServiceAccount
+  name: mooring-controller
+  namespace: mooring-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-record-users
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mooring-record-users
+subjects:
+- kind: ServiceAccount
+  name: mooring-controller
+  namespace: mooring-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/name: mooring-controller
+    app.kubernetes.io/part-of: mooring
+  name: mooring-volume-expansion
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mooring-volume-expansion
 subjects:
 - kind: ServiceAccount
   name: mooring-controller
@@ -541,6 +989,19 @@ apiVersion: v1
 kind: Service
 metadata:
   labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-users
+  namespace: mooring-system
+spec:
+  ports:
+  - name: https
+    port: 443
+    targetPort: 9757
+---
+apiVersion: v1
+kind: Service
+metadata:
+  labels:
     app.kubernetes.io/name: mooring-controller
     app.kubernetes.io/part-of: mooring
   name: mooring-webhook
@@ -572,6 +1033,63 @@ metadata:
   name: mooring-controller-nonpreempting
 preemptionPolicy: Never
 value: 100000000
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  labels:
+    app.kubernetes.io/name: mooring-canary
+    app.kubernetes.io/part-of: mooring
+  name: mooring-canary
+  namespace: mooring-system
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: mooring-canary
+  strategy:
+    type: Recreate
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: mooring-canary
+        app.kubernetes.io/part-of: mooring
+    spec:
+      containers:
+      - args:
+        - canary
+        - --identity=$(POD_NAME)
+        - --log-json
+        env:
+        - name: POD_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.name
+        image: mooring-controller:v0.8.0
+        name: canary
+        resources:
+          limits:
+            memory: 512Mi
+          requests:
+            cpu: 50m
+            memory: 64Mi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+      enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
+      securityContext:
+        fsGroup: 65532
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: mooring-canary
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -614,6 +1132,7 @@ spec:
         - --namespace=$(POD_NAMESPACE)
         - --identity=$(POD_NAME)
         - --log-json
+        - --record-users=:9757
         - --page=127.0.0.1:9753
         - --webhook=:9754
         - --extender=:9755
@@ -630,7 +1149,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        image: mooring-controller:v0.2.0
+        image: mooring-controller:v0.8.0
         livenessProbe:
           failureThreshold: 6
           httpGet:
@@ -723,6 +1242,33 @@ kind: ValidatingAdmissionPolicy
 metadata:
   labels:
     app.kubernetes.io/part-of: mooring
+  name: mooring-approvers
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - mooring.dev
+      apiVersions:
+      - v1alpha1
+      operations:
+      - UPDATE
+      resources:
+      - instanceresizes
+      - chaosworkflows
+  validations:
+  - expression: '[[dyn(oldObject).spec, dyn(object).spec].map(s, has(s.ignoreWindows)
+      && s.ignoreWindows || has(s.onFailure) && s.onFailure == ''Continue'')].all(wide,
+      wide[0] || !wide[1]) || authorizer.group(''mooring.dev'').resource(request.resource.resource).namespace(object.metadata.namespace).check(''create'').allowed()'
+    message: setting ignoreWindows or onFailure widens the request, so it requires
+      permission to create this kind of object
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
   name: mooring-drills
 spec:
   failurePolicy: Fail
@@ -745,26 +1291,36 @@ spec:
       - chaosworkflows
   validations:
   - expression: authorizer.group('mooring.dev').resource('chaosexperiments').namespace(object.metadata.namespace).check('create').allowed()
-    message: only who may create experiments may have a schedule or a workflow create
-      them
+      || request.operation == 'UPDATE' && has(dyn(object).spec.steps) && authorizer.group('mooring.dev').resource('chaosworkflows').namespace(object.metadata.namespace).check('approve').allowed()
+    message: schedules and workflows create experiments, so they require permission
+      to create chaosexperiments in this namespace
     reason: Forbidden
   - expression: '!(has(dyn(object).spec.experiment) && has(dyn(object).spec.experiment.fault.podKill))
       || authorizer.group('''').resource(''pods'').namespace(object.metadata.namespace).check(''delete'').allowed()'
-    message: podKill deletes pods, and takes the right to delete them in this namespace
+    message: podKill requires permission to delete pods in this namespace
     reason: Forbidden
   - expression: '!has(dyn(object).spec.experiment) || dyn(object).spec.experiment.fault.all(f,
       !has(dyn(object).spec.experiment.fault[f].peerNamespace) || dyn(object).spec.experiment.fault[f].peerNamespace
       == object.metadata.namespace || authorizer.group('''').resource(''pods'').namespace(dyn(object).spec.experiment.fault[f].peerNamespace).check(''list'').allowed())'
-    message: the addresses of the fault's peers are told, which takes the right to
-      list pods in their namespace
+    message: peerNamespace requires permission to list pods in that namespace, because
+      the experiment reveals their addresses
     reason: Forbidden
   - expression: '[has(dyn(object).spec.workflow) ? dyn(object).spec.workflow : dyn(object).spec].all(w,
       !(has(w.rights) && has(w.rights.deletePods) && w.rights.deletePods) || authorizer.group('''').resource(''pods'').namespace(object.metadata.namespace).check(''delete'').allowed())'
-    message: rights.deletePods takes the right to delete pods in this namespace
+    message: rights.deletePods requires permission to delete pods in this namespace
     reason: Forbidden
   - expression: '[has(dyn(object).spec.workflow) ? dyn(object).spec.workflow : dyn(object).spec].all(w,
       !(has(w.rights) && has(w.rights.listPodsIn)) || w.rights.listPodsIn.all(n, authorizer.group('''').resource(''pods'').namespace(n).check(''list'').allowed()))'
-    message: rights.listPodsIn takes the right to list pods in each of these namespaces
+    message: rights.listPodsIn requires permission to list pods in each listed namespace
+    reason: Forbidden
+  - expression: '!(has(dyn(object).spec.experiment) && has(dyn(object).spec.experiment.canary))
+      || authorizer.group('''').resource(''secrets'').namespace(object.metadata.namespace).name(dyn(object).spec.experiment.canary.secretRef.name).check(''get'').allowed()'
+    message: a canary requires permission to get its Secret, because it sends the
+      login to a Service that you choose
+    reason: Forbidden
+  - expression: '[has(dyn(object).spec.workflow) ? dyn(object).spec.workflow : dyn(object).spec].all(w,
+      !(has(w.rights) && has(w.rights.getSecrets)) || w.rights.getSecrets.all(n, authorizer.group('''').resource(''secrets'').namespace(object.metadata.namespace).name(n).check(''get'').allowed()))'
+    message: rights.getSecrets requires permission to get each listed Secret
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -788,8 +1344,8 @@ spec:
   validations:
   - expression: '!(has(oldObject.spec.suspend) && oldObject.spec.suspend) || has(object.spec.suspend)
       && object.spec.suspend || authorizer.group(''mooring.dev'').resource(''chaosexperiments'').namespace(object.metadata.namespace).check(''create'').allowed()'
-    message: only who may create experiments may take suspend away, which lets this
-      one begin
+    message: removing spec.suspend starts the experiment, so it requires permission
+      to create chaosexperiments in this namespace
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -813,12 +1369,17 @@ spec:
   validations:
   - expression: '!has(object.spec.fault.podKill) || authorizer.group('''').resource(''pods'').namespace(object.metadata.namespace).check(''delete'').allowed()
       || authorizer.group(''mooring.dev'').resource(''chaosexperiments'').subresource(''status'').namespace(object.metadata.namespace).check(''patch'').allowed()'
-    message: podKill deletes pods, and takes the right to delete them in this namespace
+    message: podKill requires permission to delete pods in this namespace
     reason: Forbidden
   - expression: dyn(object).spec.fault.all(f, !has(dyn(object).spec.fault[f].peerNamespace)
       || dyn(object).spec.fault[f].peerNamespace == object.metadata.namespace || authorizer.group('').resource('pods').namespace(dyn(object).spec.fault[f].peerNamespace).check('list').allowed())
-    message: the addresses of the fault's peers are told, which takes the right to
-      list pods in their namespace
+    message: peerNamespace requires permission to list pods in that namespace, because
+      the experiment reveals their addresses
+    reason: Forbidden
+  - expression: '!has(object.spec.canary) || authorizer.group('''').resource(''secrets'').namespace(object.metadata.namespace).name(object.spec.canary.secretRef.name).check(''get'').allowed()
+      || authorizer.group(''mooring.dev'').resource(''chaosexperiments'').subresource(''status'').namespace(object.metadata.namespace).check(''patch'').allowed()'
+    message: a canary requires permission to get its Secret, because it sends the
+      login to a Service that you choose
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -846,9 +1407,84 @@ spec:
       !(o.kind in [''ChaosSchedule'', ''ChaosWorkflow'']) || request.operation ==
       ''UPDATE'' && has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(was,
       was.kind == o.kind && was.uid == o.uid)) || authorizer.group(''mooring.dev'').resource(''chaosexperiments'').subresource(''status'').namespace(object.metadata.namespace).check(''patch'').allowed()'
-    message: only the controller makes something belong to a schedule or a workflow;
-      leave ownerReferences out
+    message: only the controller can set a ChaosSchedule or ChaosWorkflow as the owner;
+      remove it from metadata.ownerReferences
     reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-resizes
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - mooring.dev
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - instanceresizes
+  validations:
+  - expression: '!has(object.metadata.ownerReferences) || object.metadata.ownerReferences.all(o,
+      !(o.kind == ''DatabasePolicy'' && has(o.controller) && o.controller) || request.operation
+      == ''UPDATE'' && has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(was,
+      was.kind == o.kind && was.uid == o.uid && has(was.controller) && was.controller))
+      || authorizer.group(''mooring.dev'').resource(''instanceresizes'').subresource(''status'').namespace(object.metadata.namespace).check(''patch'').allowed()'
+    message: only the controller can mark a resize as automatic; remove the DatabasePolicy
+      from metadata.ownerReferences
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-users
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - mooring.dev
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - chaosexperiments
+      - chaosworkflows
+      - chaosschedules
+      - instanceresizes
+      - databasepolicies
+      - nodepools
+      - mooringconfigs
+  validations:
+  - expression: '!has(object.metadata.annotations) || object.metadata.annotations.all(k,
+      !k.startsWith(''users.mooring.dev/'') || request.operation == ''UPDATE'' &&
+      has(oldObject.metadata.annotations) && k in oldObject.metadata.annotations &&
+      oldObject.metadata.annotations[k] == object.metadata.annotations[k] || object.metadata.annotations[k]
+      == request.userInfo.username && (request.operation == ''CREATE'' || k != ''users.mooring.dev/created''))'
+    message: the annotations users.mooring.dev/* cannot name another user or change
+      the creator; remove them from the request
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-approvers
+spec:
+  policyName: mooring-approvers
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -894,6 +1530,28 @@ spec:
   validationActions:
   - Deny
 ---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-resizes
+spec:
+  policyName: mooring-resizes
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-users
+spec:
+  policyName: mooring-users
+  validationActions:
+  - Deny
+---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -929,7 +1587,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: spec.nodeName
-        image: mooring-agent:v0.2.0
+        image: mooring-agent:v0.8.0
         livenessProbe:
           failureThreshold: 6
           httpGet:
@@ -954,10 +1612,10 @@ spec:
           timeoutSeconds: 5
         resources:
           limits:
-            memory: 320Mi
+            memory: 768Mi
           requests:
             cpu: 100m
-            memory: 160Mi
+            memory: 384Mi
         securityContext:
           allowPrivilegeEscalation: false
           appArmorProfile:
@@ -972,7 +1630,6 @@ spec:
             - FOWNER
             - SYS_RESOURCE
             - KILL
-            - SETUID
             - SYS_BOOT
             drop:
             - ALL
@@ -1069,6 +1726,8 @@ spec:
   - ports:
     - port: 9752
       protocol: TCP
+    - port: 9757
+      protocol: TCP
     - port: 9754
       protocol: TCP
     - port: 9755
@@ -1079,6 +1738,74 @@ spec:
   policyTypes:
   - Ingress
   - Egress
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-users
+webhooks:
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: mooring-users
+      namespace: mooring-system
+  failurePolicy: Ignore
+  name: users.mooring.dev
+  reinvocationPolicy: IfNeeded
+  rules:
+  - apiGroups:
+    - mooring.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - chaosexperiments
+    - chaosworkflows
+    - chaosschedules
+    - instanceresizes
+    - databasepolicies
+    - nodepools
+    - mooringconfigs
+  sideEffects: None
+  timeoutSeconds: 2
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  labels:
+    app.kubernetes.io/part-of: mooring
+  name: mooring-users
+webhooks:
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: mooring-users
+      namespace: mooring-system
+  failurePolicy: Ignore
+  name: users.mooring.dev
+  rules:
+  - apiGroups:
+    - mooring.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - DELETE
+    resources:
+    - chaosexperiments
+    - chaosworkflows
+    - chaosschedules
+    - instanceresizes
+    - databasepolicies
+    - nodepools
+    - mooringconfigs
+  sideEffects: NoneOnDryRun
+  timeoutSeconds: 2
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration

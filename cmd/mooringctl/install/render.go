@@ -31,7 +31,6 @@ func Render(r Request) ([]*unstructured.Unstructured, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.addDefaults(r)
 	return render(s)
 }
 
@@ -44,9 +43,12 @@ func render(s settings) ([]*object, error) {
 		k.Resources = []string{"overlays/cert-manager"}
 	}
 	for _, o := range Options() {
-		if o.component != "" && s.has(o.Name) {
+		if o.component != "" && s.supports(o) && s.has(o.Name) != o.Default {
 			k.Components = append(k.Components, o.component)
 		}
+	}
+	if s.has(optMonitoring) && s.has(optAgentOnly) {
+		k.Components = append(k.Components, "components/monitoring/agent-only")
 	}
 	if s.usesAdmissionWebhook() {
 		k.Components = append(k.Components, "components/before-1.30/controller")

@@ -23,6 +23,9 @@ func readWorkloads(t *testing.T, objects []*object) installation {
 			require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, in.agent))
 			in.readAgent(in.agent)
 		case "Deployment":
+			if o.GetName() != controllerName {
+				continue
+			}
 			in.controller = &appsv1.Deployment{}
 			require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, in.controller))
 			in.readController(in.controller)
@@ -36,14 +39,17 @@ func TestEveryComponentHasAFlag(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, components)
 	for _, component := range components {
-		require.True(t, slices.ContainsFunc(Options(), func(o Option) bool { return o.component == component }), component)
+		named := func(o Option) bool { return o.component == component || o.Default && "components/"+o.Name == component }
+		require.True(t, slices.ContainsFunc(Options(), named), component)
 	}
 }
 
 func TestRenderedOptionsAreDetected(t *testing.T) {
 	for _, options := range []map[string]string{
 		{},
-		{optMetricsAuth: Enabled, optTLSText: Enabled, optVerified: Enabled},
+		{optMetricsAuth: Enabled, optTLSByPolicy: Enabled},
+		{optTLSText: "", optVerified: "", optUsers: ""},
+		{optAgentOnly: Enabled, optTLSText: "", optVerified: ""},
 		{
 			"page": Enabled, "webhook": Enabled, "records": Enabled, optExtender: Enabled, "node-topologies": Enabled,
 			"socket-logins": Enabled, optNodeFaults: "node-power-off", optPrometheus: "https://prometheus",
@@ -55,11 +61,37 @@ func TestRenderedOptionsAreDetected(t *testing.T) {
 	} {
 		objects, err := Render(request(options))
 		require.NoError(t, err)
-		if options[optAgentOnly] == "" {
-			options[optUsers] = Enabled
-		}
-		require.Equal(t, options, enabledOptions(readWorkloads(t, objects).settings))
+		want := enabledOptions(settings{options: options})
+		require.Equal(t, want, enabledOptions(readWorkloads(t, objects).settings))
 	}
+}
+
+func TestAnUpgradeHasTheDefaultsUnlessTheyWereTurnedOff(t *testing.T) {
+	objects, err := Render(request(nil))
+	require.NoError(t, err)
+	defaults := map[string]string{optUsers: Enabled, optVerified: Enabled, optTLSText: Enabled}
+	require.Equal(t, defaults, enabledOptions(readWorkloads(t, objects).settings))
+
+	upgrade := func(objects []*object, options map[string]string) map[string]string {
+		wanted, err := request(options).resolve(readWorkloads(t, objects).settings)
+		require.NoError(t, err)
+		return enabledOptions(wanted)
+	}
+	// Earlier releases had none of the three flags, unless the user had asked for them.
+	for _, o := range objects {
+		for _, container := range children(child(o.Object, "spec", "template", "spec"), "containers") {
+			container["args"] = slices.DeleteFunc(container["args"].([]any), func(arg any) bool {
+				return arg == "--tls-text-by-default" || arg == "--record-users=:9757"
+			})
+		}
+	}
+	require.Equal(t, defaults, upgrade(objects, map[string]string{optTLSText: Enabled}))
+	defaults[optTLSByPolicy] = Enabled
+	require.Equal(t, defaults, upgrade(objects, nil), "an upgrade reveals no text that TLS has hidden")
+
+	objects, err = Render(request(map[string]string{optUsers: "", optVerified: "", optTLSText: ""}))
+	require.NoError(t, err)
+	require.Empty(t, upgrade(objects, nil))
 }
 
 func TestRenderUsesTheNamespaceAndOpensPorts(t *testing.T) {
@@ -75,7 +107,10 @@ func TestRenderUsesTheNamespaceAndOpensPorts(t *testing.T) {
 		data, err := o.MarshalJSON()
 		require.NoError(t, err)
 		require.NotContains(t, string(data), defaultNamespace, describe(o))
-		require.NotEqual(t, "Secret", o.GetKind())
+		if o.GetKind() == "Secret" {
+			require.Equal(t, "kubernetes.io/service-account-token", o.Object["type"])
+			require.NotContains(t, o.Object, "data")
+		}
 		if o.GetKind() == "NetworkPolicy" {
 			require.Contains(t, string(data), `{"port":8481,"protocol":"TCP"},{"port":9000,"protocol":"TCP"}`)
 		}
@@ -88,6 +123,8 @@ func TestAdoptingTheReleaseGivesTheCurrentManifests(t *testing.T) {
 	release, err := releaseObjects()
 	require.NoError(t, err)
 	installed := readWorkloads(t, release).settings
+	installed.options[optCanary] = Enabled // no workload shows these two
+	installed.options["volume-expansion"] = Enabled
 	wanted, err := request(nil).resolve(installed)
 	require.NoError(t, err)
 	current, err := render(installed)
@@ -105,6 +142,10 @@ func TestAdoptingTheReleaseGivesTheCurrentManifests(t *testing.T) {
 			require.Subset(t, got.Object["rules"], rules, describe(live))
 			require.Subset(t, rules, got.Object["rules"], describe(live))
 			got.Object["rules"] = rules
+		}
+		if want.GetKind() == "DaemonSet" { // new flags are appended
+			require.ElementsMatch(t, firstContainer(want.Object)["args"], firstContainer(got.Object)["args"])
+			firstContainer(got.Object)["args"] = firstContainer(want.Object)["args"]
 		}
 		require.Equal(t, want, got)
 	}

@@ -29,6 +29,7 @@ const (
 	optBucket      = "report-bucket"
 	optVolume      = "report-volume"
 	optTLSText     = "tls-text"
+	optTLSByPolicy = "tls-text-by-policy"
 	optUsers       = "record-users"
 	optVerified    = "require-verified"
 	optMetricsAuth = "secure-metrics"
@@ -42,32 +43,42 @@ type Option struct {
 	Name, Usage string
 	// Boolean options are on or off. The other options are off when their value is empty.
 	Boolean bool
+	// Default is true for a Boolean option that is on unless the user has turned it off.
+	Default bool
 
-	component       string // directory of the Kustomize component, if there is one
+	component       string // directory of the Kustomize component that departs from the default, if there is one
 	needsController bool
 }
 
 // Options lists the optional components and settings.
 func Options() []Option {
 	const agent, controller = false, true
+	switched := func(name, component string, needsController bool, usage string) Option {
+		return Option{Name: name, Usage: usage, Boolean: true, component: component, needsController: needsController}
+	}
 	toggle := func(name string, needsController bool, usage string) Option {
-		return Option{name, usage, true, "components/" + name, needsController}
+		return switched(name, "components/"+name, needsController, usage)
+	}
+	standard := func(name string, needsController bool, usage string) Option {
+		o := switched(name, "components/no-"+name, needsController, usage+" (on by default)")
+		o.Default = true
+		return o
 	}
 	valued := func(name, component string, needsController bool, usage string) Option {
-		return Option{name, usage, false, component, needsController}
+		return Option{Name: name, Usage: usage, component: component, needsController: needsController}
 	}
 	return []Option{
-		toggle(optMonitoring, agent, "create ServiceMonitors and alert rules for the Prometheus Operator"),
-		{"dashboards", "create Grafana dashboards as ConfigMaps", true, "monitoring/dashboards", agent},
-		toggle(optUsers, controller, "record who changes Mooring resources (on in a new installation)"),
-		toggle(optMetricsAuth, controller, "require TLS and a Kubernetes token for metrics"),
+		toggle(optMonitoring, agent, "create ServiceMonitors, their token and alert rules for the Prometheus Operator"),
+		switched("dashboards", "monitoring/dashboards", agent, "create Grafana dashboards as ConfigMaps"),
+		standard(optUsers, controller, "record who changes Mooring resources"),
+		toggle(optMetricsAuth, controller, "require TLS and a Kubernetes token for all metrics, not only for statement texts"),
 		toggle("page", controller, "serve the controller's web UI for kubectl port-forward"),
 		toggle("webhook", controller, "validate Mooring resources with an admission webhook"),
 		toggle(optCanary, controller, "run the client that measures write downtime and lost commits in experiments"),
 		toggle("records", agent, "write slow, failed and audited statements to the agents' logs"),
-		toggle(optTLSText, agent, "read statements inside TLS (on in a new installation, except with --dry-run)"),
-		toggle(optVerified, agent,
-			"require accept=damage for unverified harmful faults (on in a new installation, except with --dry-run)"),
+		standard(optTLSText, agent, "read statements inside TLS; false overrides every policy"),
+		toggle(optTLSByPolicy, agent, "read statements inside TLS only where a policy sets tlsText"),
+		standard(optVerified, agent, "require accept=damage for unverified harmful faults"),
 		toggle(optExtender, controller, "serve the kube-scheduler extender (requires the Secret "+extenderSecret+")"),
 		toggle("node-topologies", controller, "publish NodeResourceTopology objects for the scheduler"),
 		toggle("volume-expansion", controller, "let the controller expand the PersistentVolumeClaims of databases"),
@@ -82,9 +93,9 @@ func Options() []Option {
 		valued(optBucket, "components/report-bucket", controller,
 			"also store reports at this s3:// `URL` (requires the Secret "+bucketSecret+")"),
 		valued(optPullSecrets, "", agent, "pull the images with these Secrets (`NAMES`, comma-separated)"),
-		{optCertManager, "let cert-manager issue and renew the certificates", true, "", controller},
+		switched(optCertManager, "", controller, "let cert-manager issue and renew the certificates"),
 		toggle("openshift", agent, "bind the security context constraints that OpenShift requires"),
-		{optAgentOnly, "install only the agents, without the controller, CRDs and certificates", true, "", agent},
+		switched(optAgentOnly, "", agent, "install only the agents, without the controller, CRDs and certificates"),
 		toggle(optBefore130, agent, "adapt to Kubernetes 1.29 or earlier (detected, except with --dry-run)"),
 		toggle(optBefore121, agent, "adapt to Kubernetes 1.20 or earlier (detected, except with --dry-run)"),
 		toggle(optBefore119, agent, "adapt to Kubernetes 1.18 or earlier (detected, except with --dry-run)"),
@@ -113,12 +124,23 @@ type Request struct {
 type settings struct {
 	namespace                   string
 	agentImage, controllerImage string
-	options                     map[string]string
+	// options has no entry for an option that was never set.
+	options map[string]string
+	// predatesUsers is true for a controller that records no users, although the user has not turned that off.
+	predatesUsers bool
 	// version is the version of the CLI that selected the images.
 	version string
 }
 
-func (s settings) has(option string) bool { return s.options[option] != "" }
+func (s settings) has(option string) bool {
+	if value, set := s.options[option]; set {
+		return value != ""
+	}
+	return slices.ContainsFunc(Options(), func(o Option) bool { return o.Name == option && o.Default && s.supports(o) })
+}
+
+// supports reports whether the installation has the programs that an option needs.
+func (s settings) supports(o Option) bool { return !o.needsController || !s.has(optAgentOnly) }
 
 func (s settings) list(option string) []string {
 	return strings.FieldsFunc(s.options[option], func(r rune) bool { return r == ',' })
@@ -176,7 +198,14 @@ func (r Request) resolve(installed settings) (settings, error) {
 	s := installed
 	s.namespace, s.version, s.options = r.Namespace, r.Version, map[string]string{}
 	maps.Copy(s.options, installed.options)
+	if installed.predatesUsers {
+		delete(s.options, optUsers)
+	}
+	if r.Options[optTLSText] == Enabled {
+		delete(s.options, optTLSByPolicy)
+	}
 	maps.Copy(s.options, r.Options)
+
 	switch {
 	case !tagPattern.MatchString(r.tag()):
 		return s, usagef("%q is not a valid image tag; specify --tag with letters, digits, '_', '.' and '-'", r.tag())
@@ -197,26 +226,9 @@ func (r Request) resolve(installed settings) (settings, error) {
 	return s, s.checkCombination()
 }
 
-// addDefaults turns on the options that a new controller has unless the request says otherwise.
-func (s settings) addDefaults(r Request) {
-	if _, specified := r.Options[optUsers]; !specified && !s.has(optAgentOnly) {
-		s.options[optUsers] = Enabled
-	}
-}
-
-// addAgentDefaults is like addDefaults for a cluster that is known to have no installation. Rendered manifests may be
-// for an upgrade, which must not reveal texts that TLS has hidden, or reject experiments that used to run.
-func (s settings) addAgentDefaults(r Request) {
-	for _, option := range []string{optTLSText, optVerified} {
-		if _, specified := r.Options[option]; !specified {
-			s.options[option] = Enabled
-		}
-	}
-}
-
 func (s settings) checkCombination() error {
 	for _, o := range Options() {
-		if o.needsController && s.has(o.Name) && s.has(optAgentOnly) {
+		if s.has(o.Name) && !s.supports(o) {
 			return usagef("--%s requires the controller; omit it or specify --%s=false", o.Name, optAgentOnly)
 		}
 	}

@@ -1,7 +1,7 @@
 package install
 
 import (
-	"maps"
+	"cmp"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -17,8 +17,12 @@ func request(options map[string]string) Request {
 }
 
 func enabledOptions(s settings) map[string]string {
-	options := maps.Clone(s.options)
-	maps.DeleteFunc(options, func(_, value string) bool { return value == "" })
+	options := map[string]string{}
+	for _, o := range Options() {
+		if s.has(o.Name) {
+			options[o.Name] = cmp.Or(s.options[o.Name], Enabled)
+		}
+	}
 	return options
 }
 
@@ -77,7 +81,7 @@ func TestVersionCheck(t *testing.T) {
 		// The installation was made before the cluster was upgraded.
 		got, err := r.resolve(settings{options: map[string]string{optBefore130: Enabled, optBefore119: Enabled}})
 		require.NoError(t, err)
-		require.Equal(t, want, enabledOptions(got), server)
+		require.Equal(t, enabledOptions(settings{options: want}), enabledOptions(got), server)
 	}
 	_, err := adaptTo(version.MustParseGeneric("v1.29.9"), map[string]string{optBefore130: ""})
 	require.EqualError(t, err, "the cluster runs Kubernetes 1.29.9, so --before-1.30 cannot be turned off; omit the flag")

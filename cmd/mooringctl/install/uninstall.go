@@ -18,7 +18,7 @@ const helmUninstall = "`helm uninstall %s -n %s`, then run this command again wi
 type UninstallRequest struct {
 	// Request selects the namespace and, optionally, another image for the node cleanup. Its options are not used.
 	Request
-	// Purge also deletes the CRDs, all custom resources and reports, and the namespace.
+	// Purge also deletes the CRDs, all custom resources and reports, the namespace, and the data on the nodes.
 	Purge           bool
 	SkipNodeCleanup bool
 	Timeout         time.Duration
@@ -39,7 +39,7 @@ func (c *Cluster) Uninstall(ctx context.Context, r UninstallRequest) (found bool
 	}
 	restore := in.agentImage != "" && !r.SkipNodeCleanup
 	if restore {
-		if err := c.restoreNodes(ctx, in, deadline); err != nil {
+		if err := c.restoreNodes(ctx, in, r.Purge, deadline); err != nil {
 			return false, withNextStep(err, "run the command again when all nodes are available, "+
 				"or specify --skip-node-cleanup to leave the remaining nodes as they are")
 		}
@@ -64,6 +64,11 @@ func (c *Cluster) Uninstall(ctx context.Context, r UninstallRequest) (found bool
 		c.printf("This run did not restore the nodes. On nodes that no previous run restored, CPU pinning remains until " +
 			"the database containers restart. To restore them, run uninstall with --registry.")
 	}
+	if r.Purge && restore {
+		if err := c.saveCleanup(ctx, r.Namespace, nil); err != nil {
+			return false, err
+		}
+	}
 	if r.Purge {
 		purged, err := c.purge(ctx, objects, deadline)
 		return found || purged, withNextStep(err, "check its finalizers, then run the command again")
@@ -71,6 +76,9 @@ func (c *Cluster) Uninstall(ctx context.Context, r UninstallRequest) (found bool
 	if slices.ContainsFunc(objects, func(o *object) bool { return o.GetKind() == kindCRD }) {
 		c.printf("Kept the CRDs, your custom resources and reports, and namespace %s. Policies and schedules become "+
 			"active again if you reinstall. To delete all of these, run uninstall with --purge.", r.Namespace)
+	}
+	if restore {
+		c.printf("Kept the history and the records on the nodes. To delete them, run uninstall with --purge.")
 	}
 	return found, nil
 }
@@ -130,9 +138,19 @@ func (c *Cluster) selectCleanupImage(ctx context.Context, r UninstallRequest, in
 		in.agentImage = cleanup.Spec.Template.Spec.Containers[0].Image
 		if !in.exists() {
 			// A previous run has deleted the agents. Its cleanup pods have their node selector and pull secrets.
-			in.cleanup = cleanup
+			in.cleanup = &cleanup.Spec.Template.Spec
 		}
 	}
+	if in.agentImage == "" && r.Purge {
+		in.cleanup, err = c.savedCleanup(ctx, r.Namespace)
+		if err != nil {
+			return err
+		}
+		if in.cleanup != nil {
+			in.agentImage = in.cleanup.Containers[0].Image
+		}
+	}
+
 	if r.Registry == "" && r.Tag == "" {
 		return nil
 	}
@@ -204,6 +222,7 @@ func uninstallAccess(r UninstallRequest, candidates []*object) []access {
 		need(reference(mooringAPI, "ChaosWorkflow", "", ""), "list", "patch"),
 		need(reference(mooringAPI, "InstanceResize", "", ""), "list"),
 		need(topologyReference(), "list", "delete"),
+		need(reference("v1", kindNamespace, "", r.Namespace), "patch"),
 	}
 	if r.Purge {
 		needed = append(needed, need(reference("v1", "ConfigMap", "", ""), "list", "delete"),

@@ -90,14 +90,16 @@ spec: {target: {policy: orders, role: replica}, resources: {cpu: "2"}}`, "Runnin
 
 	// Lose the connection after the abort, after stopping the agents, between the workloads and among the rest.
 	s.nodes.takeCleanups()
-	for _, writes := range []int32{1, 1, 3, 3, 15} {
+	for _, writes := range []int32{1, 1, 4, 4, 15} {
 		c, _ := s.connect(t, disconnectAfter(writes))
 		_, err = c.Uninstall(t.Context(), uninstallRequest())
 		require.ErrorIs(t, err, errDisconnected)
 	}
 	_, err = c.Uninstall(t.Context(), uninstallRequest())
 	require.NoError(t, err)
-	require.Len(t, s.nodes.takeCleanups(), len(nodeNames))
+	cleanups := s.nodes.takeCleanups()
+	require.Len(t, cleanups, len(nodeNames))
+	require.NotContains(t, cleanups[0].InitContainers[0].Args, "--purge")
 	for name := range s.versions(t) {
 		require.True(t, strings.HasPrefix(name, kindCRD) || strings.HasPrefix(name, kindNamespace), "%s remains", name)
 	}
@@ -117,6 +119,10 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`)
 	_, err = c.Uninstall(t.Context(), purge)
 	require.NoError(t, err)
 	require.Contains(t, out.String(), "Kept namespace mooring-system because it contains PersistentVolumeClaim/data.")
+	purges := s.nodes.takeCleanups()
+	require.Len(t, purges, len(nodeNames), "the data that has stayed on the nodes is deleted too")
+	require.Contains(t, purges[0].InitContainers[0].Args, "--purge")
+	require.Equal(t, cleanups[0].InitContainers[0].Image, purges[0].InitContainers[0].Image)
 	require.Len(t, s.versions(t), 1)
 	require.True(t, absent(s.client.Get(t.Context(), client.ObjectKeyFromObject(report), report)))
 

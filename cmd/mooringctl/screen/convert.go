@@ -50,17 +50,13 @@ func sampleOf(c *agentpb.Counters) trend.Sample {
 	if r := c.GetReplication(); r != nil {
 		s.Replication = trend.Replication{Known: true, Delay: r.GetDelay().AsDuration(), Bytes: r.GetBytes()}
 	}
-	var encrypted uint64
 	for _, d := range c.GetDigests() {
-		if d.GetId() == state.DigestTLS {
-			encrypted = d.GetCounts().GetCalls()
-		}
 		s.Digests = append(s.Digests, trend.Digest{
 			ID: d.GetId(), Operation: d.GetOperation(), Text: d.GetText(), LoadSplit: TimeSplit(d.GetCounts().GetLoad()),
 			Counts: callsOf(d.GetCounts()), Histogram: histogramOf(d.GetCounts().GetHistogram()),
 		})
 	}
-	s.Unread = Unread(c.GetUnread(), encrypted)
+	s.Unread = Unread(c.GetUnread())
 	return s
 }
 

@@ -32,9 +32,12 @@ func (v DatabaseView) Lines(d *query.Database) []string {
 	health, reason := d.Verdict()
 	lines := []string{
 		Clean(fmt.Sprintf("database %s: %s, over %s", d.Name, d.Size(), shortDuration(d.To.Sub(d.From)))),
-		Clean(strings.ToUpper(health) + "  " + reason), "",
+		Clean(strings.ToUpper(health) + "  " + reason),
 	}
-	return slices.Concat(lines, v.shardLines(d), v.statementLines(d))
+	if d.Widened {
+		lines = append(lines, widened)
+	}
+	return slices.Concat(lines, []string{""}, v.shardLines(d), v.statementLines(d))
 }
 
 func (v DatabaseView) shardLines(d *query.Database) []string {

@@ -12,6 +12,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
+const widened = "the period is wider than requested, because only longer intervals are left of that time"
+
 // WritePage prints the reply of the Explain RPC, wrapped to the given width. It shortens long findings.
 func WritePage(w io.Writer, r *agentpb.ExplainReply, columns int, zone *time.Location) error {
 	return writePage(w, r, columns, zone, "--long")
@@ -58,6 +60,9 @@ func pageFindings(name string, r *agentpb.ExplainReply, verdict string, view fin
 	writeLine(&b, columns, "", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s",
 		name, r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), shortDuration(r.GetHistory().AsDuration())))
 	writeLine(&b, columns, "", "", verdict)
+	if r.GetWidened() {
+		writeLine(&b, columns, "", "", widened)
+	}
 	b.WriteString(view.text(r.GetFindings()...))
 	if len(r.GetChanges()) > 0 {
 		b.WriteString("\nChanges:\n")

@@ -212,7 +212,7 @@ func digestsOf(o, n *trend.Sample, s *trend.Summary) []Digest {
 	}
 	var out []Digest
 	for _, d := range s.Digests {
-		load := d.Time // an older agent counts only finished statements
+		load := d.Time // without a reading of the load, only finished statements count
 		if now := known[d.ID].LoadSplit; now != (state.TimeSplit{}) {
 			load = now.Since(before[d.ID])
 		}

@@ -5,6 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
+	"slices"
+	"unicode"
+	"unicode/utf16"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -36,8 +40,25 @@ func document(out io.Writer, v any, form func(*bytes.Buffer, []byte) error) erro
 		return fmt.Errorf("encode JSON: %w", err)
 	}
 	b.WriteByte('\n')
-	if _, err := b.WriteTo(out); err != nil {
+	if _, err := out.Write(escapeJSON(b.Bytes())); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
 	return nil
+}
+
+// invisible matches the characters that JSON leaves unescaped, although they control a terminal or the direction of text.
+var invisible = regexp.MustCompile(`[\x{7f}-\x{9f}\p{Cf}\x{fffe}\x{ffff}]`)
+
+// escapeJSON makes a JSON text safe for a terminal, without changing its values.
+func escapeJSON(text []byte) []byte {
+	if !slices.ContainsFunc(text, func(b byte) bool { return b >= unicode.MaxASCII }) {
+		return text
+	}
+
+	return invisible.ReplaceAllFunc(text, func(found []byte) (escaped []byte) {
+		for _, unit := range utf16.Encode(bytes.Runes(found)) {
+			escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+		}
+		return escaped
+	})
 }

@@ -8,12 +8,8 @@ import (
 // unknown replaces a value that the agent could not read.
 const unknown = "unknown"
 
-// Unread converts an agent's count of unread requests. Older agents send none, but they count
-// encrypted requests as an operation and as a digest.
-func Unread(u *agentpb.Unread, encrypted uint64) state.Unread {
-	if u == nil {
-		return state.Unread{Encrypted: encrypted}
-	}
+// Unread converts an agent's count of unread requests.
+func Unread(u *agentpb.Unread) state.Unread {
 	return state.Unread{
 		Encrypted: u.GetEncrypted(), Compressed: u.GetCompressed(), Textless: u.GetTextless(),
 		Paused: u.GetPaused(), Missed: u.GetMissed(),

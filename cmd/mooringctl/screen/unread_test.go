@@ -12,12 +12,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/trend"
 )
 
-// The agent in this test is an older one, which reports TLS only as a digest.
 func TestTopShowsErrorsOfUnreadTLSAsUnknown(t *testing.T) {
 	samples := func(second int64, calls, errors uint64) []trend.Sample {
 		return Samples(&agentpb.CountersReply{Time: timestamppb.New(time.Unix(second, 0)), Instances: []*agentpb.Counters{{
 			Id: "a", Name: "orders", Engine: "postgresql", Statements: true,
 			Total:   &agentpb.CountedCalls{Calls: calls, Errors: errors},
+			Unread:  &agentpb.Unread{Encrypted: calls / 2},
 			Digests: []*agentpb.CountedDigest{{Id: "tls", Counts: &agentpb.CountedCalls{Calls: calls / 2}}},
 		}}})
 	}

@@ -45,7 +45,7 @@ func (d *suite) accuracy(ctx context.Context) error {
 		{"packets lost", bed.NewFault("net-loss", "percent=20"), d.packetsLost, 20, "%", 1},
 		{"packets that arrive twice", bed.NewFault("net-duplicate", "percent=20"), d.packetsLost, -20, "%", 1},
 		{"bytes received in a second", bed.NewFault("net-bandwidth", "rate=1Mi"), d.received, 1 << 20, "B/s", 0.05 * (1 << 20)},
-		{"reads that fail", bed.NewFault("io-error", "operations=read", "percent=20", "path="+readFile), d.failedReads, 20, "%", 1},
+		{"reads that fail", bed.NewFault("io-error", "operations=read", "percent=20", "path="+readFile, "accept=damage"), d.failedReads, 20, "%", 1},
 		{"delay of a read from the disk", bed.NewFault("disk-delay", "delay=20ms", "operations=read"), d.diskRead, 20, "ms", bed.Millis(tick)},
 		{"bytes read from the disk in a second", bed.NewFault("disk-throttle", "riops=none", "wiops=none", "rbps=1048576"), d.diskRate, 1 << 20, "B/s", 0.05 * (1 << 20)},
 		{"processor time used up", bed.NewFault("cpu-burn", "percent=50"), d.processorUsed, bed.StartMillicores / 2, "m", 0.02 * bed.StartMillicores / 2},

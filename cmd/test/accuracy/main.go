@@ -1,4 +1,4 @@
-// Command accuracy measures how precisely faults match their parameters. "make accuracy" runs it.
+// Command accuracy measures how precisely faults match their parameters. "make bench-accuracy" runs it.
 package main
 
 import (

@@ -29,7 +29,7 @@ type breakage struct {
 
 // breakages are the faults that need neither a network of the server's own nor another
 // kernel than this one.
-var breakages = []breakage{{"freeze", nil}, {"thread-limit", map[string]string{"spare": "200"}}}
+var breakages = []breakage{{"freeze", nil}, {"thread-limit", map[string]string{"spare": "200", "accept": "damage"}}}
 
 // onRedis gives Redis cgroups of its own, starts an agent with these flags and has do break it.
 func (b *bench) onRedis(ctx context.Context, do func(*breaker) error, flags ...string) (err error) {

@@ -5,7 +5,7 @@
 //
 // At a release, this command extends all baselines and writes the fixtures of that release:
 //
-//	MOORING_RELEASE=v0.8.0 go test -run '^TestCompat' ./...
+//	MOORING_RELEASE=v0.9.0 go test -run '^TestCompat' ./...
 //
 // It never removes a fact and never overwrites a fixture.
 package compat
@@ -27,26 +27,13 @@ func release() string { return os.Getenv("MOORING_RELEASE") }
 // The fact "A = B" also satisfies the line "A", so a baseline can leave a value open.
 func Check(t testing.TB, name string, facts []string) {
 	t.Helper()
-	checkWith(t, name, facts, unchanged, unchanged)
-}
-
-func unchanged(fact string) string { return fact }
-
-// checkWith is Check with two translations: current turns a baseline line into today's spelling,
-// and recorded turns a new fact into its baseline line.
-func checkWith(t testing.TB, name string, facts []string, current, recorded func(string) string) {
-	t.Helper()
 	path := filepath.Join("testdata", "compat", name+".txt")
 	text, err := os.ReadFile(path)
 	if release() == "" || !errors.Is(err, fs.ErrNotExist) {
 		must(t, err)
 	}
 	lines := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
-	var promised []string
-	for _, line := range lines {
-		promised = append(promised, current(line))
-	}
-	if lost := missing(promised, facts); len(lost) > 0 {
+	if lost := missing(lines, facts); len(lost) > 0 {
 		t.Errorf("incompatible change: these lines of %s no longer hold; restore what they name:\n%s",
 			path, strings.Join(lost, "\n"))
 		return
@@ -54,9 +41,7 @@ func checkWith(t testing.TB, name string, facts []string, current, recorded func
 	if release() == "" || t.Failed() {
 		return
 	}
-	for _, fact := range missing(facts, promised) {
-		lines = append(lines, recorded(fact))
-	}
+	lines = append(lines, missing(facts, lines)...)
 	slices.Sort(lines)
 	must(t, os.MkdirAll(filepath.Dir(path), 0o755))
 	must(t, os.WriteFile(path, []byte(strings.Join(slices.Compact(lines), "\n")+"\n"), 0o644))

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,10 +26,6 @@ const (
 	answerWithin = 2 * time.Second
 	// servedWithin is how long after the end of a fault they have their first answer at the latest.
 	servedWithin = 10 * time.Second
-	// maxBacklog is how many abandoned connections they leave to a frozen server: those of the shortest round.
-	// After the thaw, PostgreSQL starts a process for each, within its CPU limit, before it serves a new one.
-	// A slow machine gets longer rounds, so it would otherwise have more connections and less speed for them.
-	maxBacklog = 5
 )
 
 // callers ask orders something all the time, each statement on a connection of its own, and go on
@@ -59,22 +56,15 @@ func startCallers(ctx context.Context, db *bed.Database, rows int) *callers {
 	ctx, c.stop = context.WithCancel(ctx)
 	go func() {
 		defer close(c.done)
-		unanswered := 0
 		for n := 0; ctx.Err() == nil; n++ {
-			unanswered++
-			if c.askOnce(db, n%2 == 1) {
-				unanswered = 0
-			}
+			c.askOnce(db, n%2 == 1)
 			time.Sleep(pace)
-			for unanswered >= maxBacklog && ctx.Err() == nil && db.Frozen() {
-				time.Sleep(pace)
-			}
 		}
 	}()
 	return c
 }
 
-func (c *callers) askOnce(db *bed.Database, write bool) (served bool) {
+func (c *callers) askOnce(db *bed.Database, write bool) {
 	sql := "SELECT abalance FROM pgbench_accounts WHERE aid = 1"
 	c.mu.Lock()
 	if write = write && !c.reading; write {
@@ -87,13 +77,12 @@ func (c *callers) askOnce(db *bed.Database, write bool) (served bool) {
 	defer c.mu.Unlock()
 	if err != nil {
 		c.failures = append(c.failures, failure{asked, err})
-		return false
+		return
 	}
 	c.answers = append(c.answers, answer{asked, time.Since(asked)})
 	if write {
 		c.rows++
 	}
-	return true
 }
 
 func (c *callers) close() {
@@ -123,21 +112,51 @@ func (c *callers) counts() (well, failed int) {
 }
 
 // servedAgain waits for the first reply to a request that was sent after since, and returns how long after since it
-// arrived. A reply later than servedWithin is an error, even if it arrived before this call.
-func (c *callers) servedAgain(since time.Time) (time.Duration, error) {
+// arrived. A reply later than limit is an error, even if it arrived before this call.
+func (c *callers) servedAgain(since time.Time, limit time.Duration) (time.Duration, error) {
 	for {
 		if at, ok := c.firstReply(since); ok {
 			took := at.Sub(since)
-			if took > servedWithin {
-				return 0, fmt.Errorf("the first reply of orders arrived %v after the end (limit: %v)", took, servedWithin)
+			if took > limit {
+				return 0, fmt.Errorf("the first reply of orders arrived %v after the end (limit: %v)", took, limit)
 			}
 			return took, nil
 		}
-		if time.Since(since) > servedWithin {
-			return 0, fmt.Errorf("no client of orders has had an answer since the end, %v ago", servedWithin)
+		if time.Since(since) > limit {
+			return 0, fmt.Errorf("no client of orders has had an answer since the end, %v ago", limit)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
+}
+
+// backlog returns how many requests failed between the last reply and end, and the median duration of those that
+// had a reply before.
+func (c *callers) backlog(end time.Time) (requests int, each time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	var lastServed time.Time
+	var durations []time.Duration
+	for _, a := range c.answers {
+		if a.due.Add(a.took).Before(end) {
+			lastServed = a.due
+			durations = append(durations, a.took)
+		}
+	}
+
+	if len(durations) == 0 {
+		return 0, 0
+	}
+
+	for _, f := range c.failures {
+		if f.asked.After(lastServed) && f.asked.Before(end) {
+			requests++
+		}
+	}
+
+	slices.Sort(durations)
+
+	return requests, durations[len(durations)/2]
 }
 
 // failedSince describes each failed request that was sent after since, to explain a slow recovery.

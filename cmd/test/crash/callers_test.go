@@ -25,7 +25,7 @@ func TestResponseEndsAtReadyForQuery(t *testing.T) {
 func TestEarlierRequestDoesNotShowRecovery(t *testing.T) {
 	end := time.Now()
 	c := &callers{answers: []answer{{end.Add(-time.Second), 3 * time.Second}, {end.Add(time.Second), time.Second}, {end.Add(2 * time.Second), 0}}}
-	took, err := c.servedAgain(end)
+	took, err := c.servedAgain(end, servedWithin)
 	require.NoError(t, err)
 	require.Equal(t, 2*time.Second, took)
 }
@@ -35,15 +35,33 @@ func TestRecoveryLimitAppliesToTheReply(t *testing.T) {
 	end := time.Now().Add(-3 * servedWithin)
 	asked := end.Add(servedWithin - time.Second)
 
-	took, err := (&callers{answers: []answer{{asked, time.Second}}}).servedAgain(end)
+	took, err := (&callers{answers: []answer{{asked, time.Second}}}).servedAgain(end, servedWithin)
 	require.NoError(t, err)
 	require.Equal(t, servedWithin, took)
 
-	_, err = (&callers{answers: []answer{{asked, 2 * time.Second}}}).servedAgain(end)
+	_, err = (&callers{answers: []answer{{asked, 2 * time.Second}}}).servedAgain(end, servedWithin)
 	require.ErrorContains(t, err, "arrived 11s after the end")
 
-	_, err = (&callers{}).servedAgain(end)
+	_, err = (&callers{}).servedAgain(end, servedWithin)
 	require.ErrorContains(t, err, "no client of orders")
+}
+
+func TestBacklogIsWhatFailedSinceTheLastReply(t *testing.T) {
+	end := time.Now()
+	ago := func(seconds time.Duration) time.Time { return end.Add(-seconds * time.Second) }
+	c := &callers{
+		answers: []answer{
+			{ago(40), 100 * time.Millisecond},
+			{ago(30), time.Second},
+			{ago(20), 200 * time.Millisecond},
+			{ago(1), 2 * time.Second},
+		},
+		failures: []failure{{ago(35), io.EOF}, {ago(15), io.EOF}, {ago(10), io.EOF}, {ago(-2), io.EOF}},
+	}
+
+	requests, each := c.backlog(end)
+	require.Equal(t, 2, requests)
+	require.Equal(t, 200*time.Millisecond, each)
 }
 
 func TestOnlyFailuresAfterTheEndAreListed(t *testing.T) {

@@ -132,6 +132,11 @@ func (d *suite) crash(ctx context.Context) error {
 			m.note(round, restart, d.restarts.Results[n], nil)
 		}
 		for _, a := range d.accidents() {
+			if !d.rotation.selects(n, a.name, m.events) {
+				m.note(round, a.name, notTried, nil)
+				continue
+			}
+
 			result, idle := d.trySurvive(ctx, round, a, c, m)
 			m.note(round, a.name, result, idle)
 		}
@@ -229,7 +234,7 @@ func (d *suite) survive(ctx context.Context, round []bed.Fault, a accident) (*tr
 	}
 	t.clean = time.Since(back)
 	end := t.over.Add(t.withoutServer)
-	t.served, err = d.callers.servedAgain(end)
+	t.served, err = d.callers.servedAgain(end, servedWithin+d.backlogTime(round, t))
 	for _, line := range d.callers.failedSince(end) {
 		d.Logf("%s", line)
 	}
@@ -244,6 +249,19 @@ func (d *suite) survive(ctx context.Context, round []bed.Fault, a accident) (*tr
 		return nil, fmt.Errorf("orders after the end: %w", err)
 	}
 	return t, d.CheckEnded(ctx, t.uids())
+}
+
+// backlogTime is how long a thawed server needs for the connections that the kernel queued while it was frozen.
+// PostgreSQL starts a process for each, even if its client has given up. The thaw itself has the limit of any rollback.
+func (d *suite) backlogTime(round []bed.Fault, t *trial) time.Duration {
+	if !slices.ContainsFunc(round, func(f bed.Fault) bool { return f.Kind == "freeze" }) {
+		return 0
+	}
+
+	queued, each := d.callers.backlog(t.over)
+	d.Logf("orders thawed %v ms after the deadline, with %d queued connections that usually take %v each", t.ended["freeze"], queued, each)
+
+	return time.Duration(queued) * each
 }
 
 // begin has a controller start a round of faults on orders, which end together. How long before

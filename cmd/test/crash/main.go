@@ -21,6 +21,7 @@ type suite struct {
 	// only and accident select fault kinds and failure scenarios.
 	only, accident string
 	part           part
+	rotation       rotation
 	// alone leaves the kinds that only does not name out of their rounds.
 	alone bool
 	// callers are the clients of orders.
@@ -35,6 +36,7 @@ func main() {
 	flag.BoolVar(&s.alone, "alone", false, "with -only, leave out the other faults of those rounds")
 	flag.StringVar(&s.accident, "accident", "", "run only these columns of the matrix, separated by commas")
 	flag.Func("part", "run only part `I/N` of the rounds, such as 1/3", s.part.set)
+	flag.Func("rotate", "give each round one column of the matrix, starting with number `N`", s.rotation.set)
 	hostNetwork := flag.Bool("host-network", false, "run the database on the host network, and inject only network faults")
 	bed.Main(func(ctx context.Context, b *bed.Bed) int {
 		s.Bed, b.HostNetwork = b, *hostNetwork

@@ -27,6 +27,7 @@ type matrix struct {
 	events []string
 	kinds  []string
 	came   map[string][]string // how each kind came through the events
+	tried  map[string]int      // by event, the kinds that met it
 	well   map[string]int      // of the events, kinds that came through
 	quiet  []time.Duration     // the p99 of the neighbour while nothing happens, each time that it was measured
 	during map[string]noticed  // what the neighbour had, by event
@@ -50,18 +51,22 @@ const (
 	restart  = "node restarted"
 	failed   = "FAILED"
 	withNone = "NO EFFECT"
+	notTried = "-"
 )
 
 func newMatrix(events []string) *matrix {
 	return &matrix{
 		events: events, came: map[string][]string{}, well: map[string]int{}, during: map[string]noticed{},
-		ends: map[string]*ending{}, slow: map[string]slowest{},
+		ends: map[string]*ending{}, slow: map[string]slowest{}, tried: map[string]int{},
 	}
 }
 
 // note says how a round of faults came through an event, and which of them had no effect before it.
 func (m *matrix) note(round []bed.Fault, event, result string, idle noEffect) {
-	if result != failed {
+	if result != notTried {
+		m.tried[event] += len(round)
+	}
+	if result != notTried && result != failed {
 		m.well[event] += len(round)
 	}
 	for _, f := range round {
@@ -142,7 +147,7 @@ func (m *matrix) print() {
 	row("the neighbour", "", func(event string) string {
 		had, known := m.during[event]
 		if !known {
-			return "restarted, too"
+			return notTried
 		}
 		return fmt.Sprintf("%.1f/s, p99 %.2f x", had.share()*float64(time.Second/beat), had.slower(m.usual()))
 	})
@@ -160,7 +165,11 @@ func (m *matrix) print() {
 // judge has a line for each event.
 func (m *matrix) judge(s *figure.Set) {
 	for _, event := range m.events {
-		s.Equal(event+": kinds that came through", float64(m.well[event]), "", float64(len(m.kinds)))
+		if m.tried[event] == 0 {
+			continue
+		}
+
+		s.Equal(event+": kinds that came through", float64(m.well[event]), "", float64(m.tried[event]))
 		if had, known := m.during[event]; known {
 			s.AtLeast(event+": answers of the neighbour, of all asked for", had.share(), "", answered)
 			s.AtMost(event+": p99 of the neighbour, of the usual", had.slower(m.usual()), "", slowerInAll)

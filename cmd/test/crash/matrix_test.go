@@ -28,6 +28,16 @@ func TestTheMatrixTellsTheFaultThatHadNoEffectFromThoseBesideIt(t *testing.T) {
 	require.Equal(t, map[string]int{restart: 2}, m.well)
 }
 
+func TestTrialThatDidNotRunIsNoPass(t *testing.T) {
+	m := newMatrix([]string{restart, "agent killed"})
+	round := []bed.Fault{bed.NewFault("freeze")}
+	m.note(round, restart, notTried, nil)
+	m.note(round, "agent killed", failed, nil)
+
+	require.Equal(t, map[string]int{"agent killed": 1}, m.tried)
+	require.Empty(t, m.well)
+}
+
 func TestMatrixKeepsTheLatestEndPerKind(t *testing.T) {
 	m := newMatrix(nil)
 	for _, late := range []time.Duration{10, 30, 20} {

@@ -63,9 +63,17 @@ func (d *suite) surviveRestarts(ctx context.Context) error {
 		d.Logf("restarted in the middle of %v: %s", r.UIDs, result)
 		r.Results = append(r.Results, result)
 	}
-	for all := d.rounds(); d.wanted(restart) && len(r.Results) < len(all); r.Results = append(r.Results, failed) {
+	all := d.rounds()
+	for d.wanted(restart) && len(r.Results) < len(all) {
+		round := len(r.Results)
+		if !d.rotation.selects(round, restart, d.events()) {
+			r.Results = append(r.Results, notTried)
+			continue
+		}
+
 		// It returns only when there was no restart.
-		d.Logf("no restart: %v", d.restartDuring(ctx, all[len(r.Results)]))
+		d.Logf("no restart: %v", d.restartDuring(ctx, all[round]))
+		r.Results = append(r.Results, failed)
 	}
 	// The rest is with a disk that can be filled.
 	d.Agent.Kill()

@@ -32,7 +32,7 @@ func (d *demo) diskStep() tourStep {
 func (d *demo) denyFiles(ctx context.Context) (string, error) {
 	// The two databases share a mount, on which this kernel can deny only single files.
 	const uid, read = "denied-orders", "SELECT pg_read_file('PG_VERSION')"
-	if _, err := d.startFault(ctx, uid, "file-denied", d.Orders, "5m", "path=PG_VERSION"); err != nil {
+	if _, err := d.startFault(ctx, uid, "file-denied", d.Orders, "5m", "path=PG_VERSION", "accept=damage"); err != nil {
 		return "", err
 	}
 	_, err := d.Orders.Query(ctx, read)

@@ -121,7 +121,7 @@ func (d *demo) failWrites(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("before the fault: %w", err)
 	}
 	started := d.Orders.StartTime()
-	deadline, err := d.startFault(ctx, "broken-orders", "io-error", d.Orders, "15s", "operations=write")
+	deadline, err := d.startFault(ctx, "broken-orders", "io-error", d.Orders, "15s", "operations=write", "accept=damage")
 	if err != nil {
 		return "", err
 	}

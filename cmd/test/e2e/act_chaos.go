@@ -87,7 +87,7 @@ kind: ChaosExperiment
 metadata: {name: primary-writes, namespace: shop}
 spec:
   target: {policy: orders, role: primary}
-  fault: {ioError: {operations: Write}}
+  fault: {ioError: {operations: Write, accept: Damage}}
   duration: 5m
 `
 

@@ -22,6 +22,7 @@ metadata: {name: isolated-node, namespace: shop}
 spec:
   target: {policy: cache}
   fault: {nodeIsolate: {}}
+  acceptRisks: [UnconfirmedCopy] # all members of orders run on the node
   duration: 5m
 `
 

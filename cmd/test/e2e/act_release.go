@@ -6,13 +6,15 @@ import (
 	"fmt"
 	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// upgradeActs are the story of -from: what was installed from an older revision is upgraded
-// to the programs just built, the controller before the agent, and the controller goes back.
+// upgradeActs are the story of -from: the last release is upgraded to the programs just built,
+// the controller before the agent, and the controller goes back.
 func (s *stage) upgradeActs() []act {
 	stored := &storedData{stage: s}
 	return []act{
@@ -37,8 +39,32 @@ func (s *stage) installOlder(ctx context.Context) error {
 	if _, err := s.Kubectl(ctx, "apply", "-k", s.manifests(true)); err != nil {
 		return err
 	}
-	return s.installed(ctx)
+	if err := s.installed(ctx); err != nil {
+		return err
+	}
+	return s.awaitAdmission(ctx)
 }
+
+// awaitAdmission waits until the API server accepts Mooring's resources. Before Kubernetes 1.30, it rejects them until a
+// new leader has registered its webhook.
+func (s *stage) awaitAdmission(ctx context.Context) error {
+	objects, err := testbed.Objects([]byte(idleSchedule))
+	if err != nil {
+		return err
+	}
+	probe := objects[0]
+	probe.SetName("admission-probe")
+
+	return s.Eventually(ctx, "the controller to admit resources", func(ctx context.Context) error {
+		if err := s.webhooksRegistered(ctx); err != nil {
+			return err
+		}
+		return s.Client.Create(ctx, probe.DeepCopy(), client.DryRunAll)
+	})
+}
+
+// cacheDelay delays what the server sends, which also works if a profile puts it on the host network.
+const cacheDelay = "fault: {networkDelay: {delay: 300ms, direction: From}}"
 
 // upgradeRelease has the older controller resize the replicas, and the new one the primary.
 // A fault that began under the older two goes on under the new controller and then with the
@@ -58,7 +84,7 @@ func (s *stage) upgradeRelease(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w, err := s.slowDown(ctx, victim, "resumed", "{policy: cache}", resumedRest)
+	w, err := s.slowDown(ctx, victim, "resumed", "{policy: cache}", cacheDelay+survivesUpgrade)
 	if err != nil {
 		return err
 	}
@@ -78,8 +104,10 @@ func (s *stage) upgradeRelease(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, pod := range ordersPods() {
-		s.figures.Equal(pod+" was asked to change its size so many times", float64(after[pod]-before[pod]), "", 1)
+	if s.Profile.ResizesPods() { // otherwise the agent writes the limits, and the pods do not change
+		for _, pod := range ordersPods() {
+			s.figures.Equal(pod+" was asked to change its size so many times", float64(after[pod]-before[pod]), "", 1)
+		}
 	}
 	// Return to the unmodified release, which is what install has to adopt.
 	if err := s.replaceController(ctx, true); err != nil {
@@ -89,13 +117,30 @@ func (s *stage) upgradeRelease(ctx context.Context) error {
 	if err := s.replaceAgent(ctx, victim, w, func() error { return s.adopt(ctx) }); err != nil {
 		return err
 	}
+	if err := s.checkDoubled(ctx); err != nil {
+		return err
+	}
 	return s.checkInstallation(ctx, 2)
+}
+
+// checkDoubled checks that the kernel still has the limits of the resize orders-doubled.
+func (s *stage) checkDoubled(ctx context.Context) error {
+	for _, pod := range ordersPods() {
+		limits, err := s.control(ctx, pod, "cpu.max", "memory.max")
+		if err != nil {
+			return err
+		}
+		s.figures.Equal(pod+" keeps its size under the new agent", truth(limits[0] == "80000 100000" && limits[1] == "536870912"), "", 1)
+	}
+	return nil
 }
 
 // adopt upgrades an installation that was made with Kustomize.
 func (s *stage) adopt(ctx context.Context) error {
-	_, err := s.plugin(ctx, "install", "--registry", testbed.Registry)
-	return err
+	if _, err := s.plugin(ctx, "install", "--registry", testbed.Registry); err != nil {
+		return err
+	}
+	return s.awaitAdmission(ctx)
 }
 
 // asked is how often the API server was asked to change each pod of orders, which begins
@@ -122,7 +167,7 @@ func (s *stage) replaceController(ctx context.Context, older bool) error {
 		return err
 	}
 	s.say("the other controller is Ready %.1f s after kubectl apply", time.Since(begun).Seconds())
-	return nil
+	return s.awaitAdmission(ctx)
 }
 
 // goBack returns to the older controller while a fault is in force, which has to end at its
@@ -190,7 +235,7 @@ func (s *stage) olderLeads(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w, err := s.slowDown(ctx, victim, "by-the-older", "{policy: cache}", "fault: {networkDelay: {delay: 300ms}}\n  duration: 15s")
+	w, err := s.slowDown(ctx, victim, "by-the-older", "{policy: cache}", cacheDelay+"\n  duration: 15s")
 	if err != nil {
 		return err
 	}
@@ -209,10 +254,6 @@ func (s *stage) endUpgraded(ctx context.Context) error {
 	}
 	if err := s.checkInstallation(ctx, 2); err != nil {
 		return err
-	}
-	account := "--as=system:serviceaccount:" + system + ":mooring-controller"
-	if _, err := s.Kubectl(ctx, "get", "namespace", system, account); err != nil {
-		return fmt.Errorf("the controller lacks a permission that the downgrade removed: %w", err)
 	}
 	return s.takeOff(ctx)
 }

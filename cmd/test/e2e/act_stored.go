@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -28,7 +26,6 @@ func printedBy(command string) func(*storedData, context.Context) (string, error
 	return func(d *storedData, ctx context.Context) (string, error) { return d.inNamespace(ctx, command) }
 }
 
-// Releases store these since v0.6.0.
 var (
 	// The incident must have a duration, but the agent can still correct that shortly after the end.
 	storedIncident = storedItem{
@@ -40,11 +37,6 @@ var (
 	storedSize = storedItem{
 		"the stored size", printedBy("get databasepolicy ledger -o jsonpath={.status.sizes[0].cpu['limit','reason']}"),
 		"^(" + storedCPU + `) (\w+)$`,
-	}
-	// Later releases copy the size from the status to an object of its own.
-	migratedSize = storedItem{
-		"the migrated size", printedBy("get databasesize ledger -o jsonpath={.spec.clusters[0].cpu['limit','reason']}"),
-		storedSize.pattern,
 	}
 	storedUser = storedItem{
 		"the recorded user",
@@ -65,22 +57,10 @@ type storedValue struct {
 	value string
 }
 
-// olderHasHistory reports whether the older release is v0.6.0 or later.
-func (s *stage) olderHasHistory() bool {
-	_, err := os.Stat(filepath.Join(s.Dir, olderDir, "agent/internal/history"))
-	return err == nil
-}
-
 func (d *storedData) create(ctx context.Context) error {
-	if !d.olderHasHistory() {
-		d.say("releases before v0.6.0 store none of these")
-		return nil
-	}
-	steps := []func(context.Context) error{d.createUser, d.createSize, d.createIncident}
-	items := []storedItem{storedUser, storedSize, storedIncident, storedStatement}
-	if d.olderHasDatabaseSizes() {
-		steps = append(steps, d.createMemberIncident)
-		items = append(items, storedSizeObject, storedFinding, storedProfile, storedMemberIncident)
+	steps := []func(context.Context) error{d.createMemberIncident, d.createUser, d.createSize, d.createIncident, d.awaitMemberRemoval}
+	items := []storedItem{
+		storedUser, storedSize, storedIncident, storedStatement, storedSizeObject, storedFinding, storedProfile, storedMemberIncident,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -93,9 +73,6 @@ func (d *storedData) create(ctx context.Context) error {
 			return err
 		}
 		d.values = append(d.values, storedValue{item, value})
-		if item.name == storedSize.name {
-			d.values = append(d.values, storedValue{migratedSize, value})
-		}
 	}
 	return nil
 }
@@ -139,9 +116,6 @@ func (d *storedData) createIncident(ctx context.Context) error {
 }
 
 func (d *storedData) verify(ctx context.Context) error {
-	if len(d.values) == 0 {
-		return nil
-	}
 	// On any update, the webhook removes the names that it does not recognize.
 	_, err := d.inNamespace(ctx, fmt.Sprint("label --overwrite chaosschedule idle verified=", time.Now().Unix()))
 	if err != nil {

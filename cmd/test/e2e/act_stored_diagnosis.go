@@ -4,14 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/mooring-dev/mooring/controller/query"
 )
 
-// Releases store these since v0.7.0.
 var (
 	// With another UID, the controller would have lost the object and rebuilt it from the policy's status.
 	storedSizeObject = storedItem{
@@ -28,12 +26,6 @@ var (
 		`^(member-down) (\S+) (\S+)$`,
 	}
 )
-
-// olderHasDatabaseSizes reports whether the older release is v0.7.0 or later.
-func (s *stage) olderHasDatabaseSizes() bool {
-	_, err := os.Stat(filepath.Join(s.Dir, olderDir, "deploy/crds/mooring.dev_databasesizes.yaml"))
-	return err == nil
-}
 
 // printFinding prints the blocker and the typed fields of each lock incident.
 func (d *storedData) printFinding(ctx context.Context) (string, error) {
@@ -55,7 +47,8 @@ func (d *storedData) printFinding(ctx context.Context) (string, error) {
 			cause := finding.GetCause()
 			fmt.Fprintf(&text, "%s: %s holds %s; advice:", chain[0].GetSession().GetApplication(), cause.GetHolder(), cause.GetResource())
 			for _, step := range finding.GetAdvice() {
-				fmt.Fprint(&text, " ", step.GetAction())
+				// An ended finding gives no orders, so a current agent answers the stored advice with this one.
+				fmt.Fprint(&text, " ", strings.Replace(step.GetAction(), "confirm-blocker", "review-blocker", 1))
 			}
 			fmt.Fprintln(&text)
 		}
@@ -112,4 +105,21 @@ func (d *storedData) createMemberIncident(ctx context.Context) error {
 		return err
 	}
 	return d.applied(ctx)
+}
+
+// awaitMemberRemoval waits for the five minutes in which the deleted member is missing, and excludes faults on cache.
+func (d *storedData) awaitMemberRemoval(ctx context.Context) error {
+	return d.Eventually(ctx, "cache-1 to leave its shard", func(ctx context.Context) error {
+		shards, err := d.inNamespace(ctx, "get databasepolicy cache -o jsonpath={.status.shardStates}")
+		if err != nil {
+			return err
+		}
+
+		if strings.Contains(shards, `"missing"`) {
+			time.Sleep(time.Second) // polling takes CPU time from the node
+			return fmt.Errorf("a member is still missing: %s", shards)
+		}
+
+		return nil
+	})
 }

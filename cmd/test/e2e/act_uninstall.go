@@ -17,20 +17,45 @@ func (s *stage) uninstall(ctx context.Context) error {
 }
 
 // takeOff uninstalls Mooring while the policies still exist, and compares the node with its state before the
-// installation. It then removes the custom resources too.
+// installation, except for the stored data. It then removes that and the custom resources too.
 func (s *stage) takeOff(ctx context.Context) error {
 	start := time.Now()
 	if _, err := s.plugin(ctx, "uninstall"); err != nil {
 		return err
 	}
 	s.figures.Noted("uninstalled", "s", time.Since(start).Seconds())
+	left := s.awaitRestored(ctx, "+ file /var/lib/mooring")
+	s.figures.Equal("differences of the node from before the installation", float64(left), "", 0)
+	if _, err := s.Node.Must(ctx, "test ! -e /var/lib/mooring/journal"); err != nil {
+		return err
+	}
+
+	if _, err := s.plugin(ctx, "uninstall", "--purge"); err != nil {
+		return err
+	}
+	s.figures.Equal("differences of the node after a purge", float64(s.awaitRestored(ctx)), "", 0)
+	return s.Eventually(ctx, "all objects of Mooring to be deleted", func(ctx context.Context) error {
+		left, err := s.revisions(ctx)
+		if err == nil && len(left) > 0 {
+			err = fmt.Errorf("these remain: %s", strings.Join(left, ", "))
+		}
+		return err
+	})
+}
+
+// awaitRestored waits until the node is as it was before the installation. It returns the number of differences that
+// remain, except those that start with one of kept.
+func (s *stage) awaitRestored(ctx context.Context, kept ...string) int {
 	var left []string
 	err := s.Eventually(ctx, "the node to be as it was", func(ctx context.Context) error {
 		now, err := s.traces(ctx)
 		if err != nil {
 			return err
 		}
-		if left = difference(s.before, now); len(left) > 0 {
+		left = slices.DeleteFunc(difference(s.before, now), func(line string) bool {
+			return slices.ContainsFunc(kept, func(prefix string) bool { return strings.HasPrefix(line, prefix) })
+		})
+		if len(left) > 0 {
 			return fmt.Errorf("%d lines differ", len(left))
 		}
 		return nil
@@ -41,17 +66,7 @@ func (s *stage) takeOff(ctx context.Context) error {
 	for _, l := range left {
 		s.say("  %s", l)
 	}
-	s.figures.Equal("differences of the node from before the installation", float64(len(left)), "", 0)
-	if _, err := s.plugin(ctx, "uninstall", "--purge"); err != nil {
-		return err
-	}
-	return s.Eventually(ctx, "all objects of Mooring to be deleted", func(ctx context.Context) error {
-		left, err := s.revisions(ctx)
-		if err == nil && len(left) > 0 {
-			err = fmt.Errorf("these remain: %s", strings.Join(left, ", "))
-		}
-		return err
-	})
+	return len(left)
 }
 
 // difference lists what is only in one of two sorted lists.

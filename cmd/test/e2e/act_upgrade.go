@@ -9,9 +9,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// resumedRest describes a delay that survives the replacement of agent and controller. It needs no lease,
+// survivesUpgrade lets a fault survive the replacement of agent and controller. It needs no lease,
 // because a slow node can take longer to start a controller than a lease lasts.
-const resumedRest = "fault: {networkDelay: {delay: 300ms}}\n  duration: 10m\n  onAgentRestart: Resume\n  onControlLoss: ContinueUntilDeadline"
+const survivesUpgrade = "\n  duration: 10m\n  onAgentRestart: Resume\n  onControlLoss: ContinueUntilDeadline"
 
 // upgrade replaces the agent by a new one, as an upgrade does, in the middle of
 // an experiment that is to go on.
@@ -21,7 +21,7 @@ func (s *stage) upgrade(ctx context.Context) error {
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	h, err := s.slowDown(ctx, victim, "resumed", "{policy: orders, pods: [orders-2]}", resumedRest)
+	h, err := s.slowDown(ctx, victim, "resumed", "{policy: orders, pods: [orders-2]}", "fault: {networkDelay: {delay: 300ms}}"+survivesUpgrade)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@
 //	bin/e2e            # the whole story, with figures at the end; `make e2e`
 //	bin/e2e -profile legacy # on another kind of node; see node/profile.go
 //	bin/e2e -acts resize,page # these acts alone; -h lists all
-//	bin/e2e -from REV  # an upgrade from that git revision, and back, instead
+//	bin/e2e -from REV  # instead, an upgrade from the last release at that git revision, and back
 //	bin/e2e -profile failover # the failover drills on two nodes; see package failover
 //	bin/e2e check      # the testbed alone: does everything the story uses work?
 //	bin/e2e up         # bring the cluster up and keep it until Ctrl-C

@@ -83,7 +83,7 @@ func parse(arguments []string, w io.Writer) (options, error) {
 	f.StringVar(&o.memory, "memory", "3G", "memory of the guest, in M or G")
 	f.DurationVar(&o.limit, "timeout", 0, "time limit; 0 is 2 hours for run and 24 hours for up")
 	f.DurationVar(&o.outage, "outage", 0, "add an act in which the API server is away for so long, from 1m on, in the middle of two faults")
-	f.StringVar(&o.from, "from", "", "a shorter story: install this older git revision, and upgrade from it and back in the middle of faults and a resize")
+	f.StringVar(&o.from, "from", "", "a shorter story: install the last release from this git revision, and upgrade from it and back in the middle of faults and a resize")
 	f.StringVar(&o.acts, "acts", "", "play only these acts, and what they go on from: "+strings.Join(names((&stage{}).acts()), ","))
 	f.StringVar(&o.skip, "skip", "", "leave out these acts")
 	f.StringVar(&o.run, "run", "", "the run to act on, if several are up")

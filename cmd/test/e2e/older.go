@@ -73,7 +73,8 @@ func (s *stage) manifests(older bool) string {
 const overlayFormat = `apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../deploy/overlays/self-signed]
-components: [../deploy/components/webhook, ../deploy/components/node-faults, ../deploy/components/page%[4]s]
+components: [../deploy/components/record-users, ../deploy/components/webhook, ../deploy/components/node-faults,
+  ../deploy/components/page%[4]s]
 images:
   - {name: mooring-agent, newName: %[1]s/mooring-agent, newTag: %[2]q}
   - {name: mooring-controller, newName: %[1]s/mooring-controller, newTag: %[2]q}
@@ -99,8 +100,8 @@ func (s *stage) prepareKustomizations(ctx context.Context) error {
 		return fmt.Errorf("copy the certificates: %w", err)
 	}
 	components := ""
-	if s.olderHasHistory() {
-		components = ", ../deploy/components/record-users" // a downgrade to an earlier release must be without it
+	if !s.Profile.AdmissionPolicies() {
+		components = ", ../deploy/components/before-1.30, ../deploy/components/before-1.30/controller"
 	}
 	for dir, tag := range map[string]string{s.manifests(true): olderDir, s.manifests(false): s.Build.Version.Tag()} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {

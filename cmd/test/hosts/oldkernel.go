@@ -132,7 +132,7 @@ func (s *suite) injectIntoPod(ctx context.Context) error {
 	filled := func() bool { return bed.Float(pod.File("", "memory.usage_in_bytes")) > 50<<20 }
 	if err := errors.Join(
 		s.inject(ctx, trial{bed.NewFault("memory-load"), filled}), s.start(ctx, bed.NewFault("port-occupied")),
-		s.checkRejections(ctx), s.start(ctx, bed.NewFault("container-kill")),
+		s.checkRejections(ctx), s.start(ctx, bed.NewFault("container-kill", "accept=damage")),
 	); err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (s *suite) checkRejections(ctx context.Context) error {
 		}
 		f := bed.NewFault(kind.Name)
 		for _, p := range kind.Params {
-			if p.Required || p.Usual {
+			if p.Required || p.Usual || p.Name == "accept" { // so that only the kernel can be the reason
 				f.Set = append(f.Set, p.Name+"="+p.Example)
 			}
 		}

@@ -136,9 +136,11 @@ func (t *turmoil) wish(n int) client.Object {
 		}}
 	case 7:
 		return &v1alpha1.ChaosExperiment{ObjectMeta: name, Spec: v1alpha1.ChaosExperimentSpec{
-			Target:   v1alpha1.ChaosTarget{Policy: "orders", Cluster: cluster(1)},
-			Fault:    v1alpha1.Fault{PodKill: &v1alpha1.PodKill{Unowned: true}},
-			Duration: metav1.Duration{Duration: time.Minute},
+			Target: v1alpha1.ChaosTarget{Policy: "orders", Cluster: cluster(1)},
+			Fault:  v1alpha1.Fault{PodKill: &v1alpha1.PodKill{Unowned: true, Accept: v1alpha1.Damage}},
+			// The simulated servers have no files and no login.
+			AcceptRisks: []v1alpha1.Risk{v1alpha1.RiskUnconfirmedCopy, v1alpha1.RiskBlockedCommits},
+			Duration:    metav1.Duration{Duration: time.Minute},
 		}}
 	}
 	count := intstr.FromInt32(1 + rand.Int32N(2))

@@ -93,9 +93,8 @@ func TestBenchNodeAgainstRelease(t *testing.T) {
 			n.figures.Noted(name+": peak memory, with maps and page cache", "MiB", mib)
 			return cores, mib
 		}
-		// The release lacks this flag.
-		args := strings.Replace(n.Kubectl("-n", "mooring-system", "get", "daemonset", "mooring-agent", "-o",
-			"jsonpath={.spec.template.spec.containers[0].args}"), `,"--require-verified"`, "", 1)
+		args := n.Kubectl("-n", "mooring-system", "get", "daemonset", "mooring-agent", "-o",
+			"jsonpath={.spec.template.spec.containers[0].args}")
 		start := func(tag string) {
 			before := n.Agent().Name
 			n.patchAgent(`{"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "mooring-agent:` + tag + `"},

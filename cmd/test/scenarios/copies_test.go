@@ -40,7 +40,7 @@ func replicaCannotSync(b *testbed.Bed) {
 	replica.Query(`CONFIG SET masterauth ""`)
 	replica.Await("^1$", "DBSIZE")
 	awaitCopies(b, "wallet", "current current current current")
-	assert.NotContains(b.T, admitsFreeze(b, "wallet", primary.Name), "assumed")
+	awaitFreezePlan(b, "wallet", primary.Name, planned)
 	incidents := testbed.Get[v1alpha1.DatabasePolicy](b, "wallet").Status.Incidents
 	require.Len(b.T, incidents, 1)
 	assert.NotNil(b.T, incidents[0].Until)
@@ -54,7 +54,9 @@ func newShardsDoNotVote(b *testbed.Bed) {
 	b.Kubectl("mooring", "adopt", "basket", "--apply", "--allow-chaos", "--probe-secret=probe-default")
 	awaitCopies(b, "basket", strings.Repeat("current ", 6)+"no-data no-data")
 	rejectsFreeze(b, "basket", "3 primaries", "basket-0", "basket-1")
-	admitsFreeze(b, "basket", "basket-0")
+	awaitFreezePlan(b, "basket", "basket-0", planned)
+	b.Kubectl("patch", "databasepolicy/basket", "--type=merge", `-p={"spec":{"chaos":{"maxAffected":2}}}`)
+	rejectsFreeze(b, "basket", "spec.chaos.allowQuorumLoss", "basket-0", "basket-1")
 	assert.Empty(b.T, testbed.Get[v1alpha1.DatabasePolicy](b, "basket").Status.Incidents)
 }
 
@@ -63,16 +65,16 @@ func postgresReplicaStops(b *testbed.Bed) {
 	replica := b.PostgresReplica("ledger-1", primary, testbed.Spec{})
 	const limits = "engine: postgresql, clusterLabel: app, chaos: {allow: true, maxAffected: 1}"
 	b.Policy("ledger", limits)
-	assert.Regexp(b.T, `ledger-1 are assumed.*no spec.probe`, admitsFreeze(b, "ledger", primary.Name))
+	awaitFreezePlan(b, "ledger", primary.Name, "no other member is confirmed.*spec.probe")
 	b.Policy("ledger", limits+", "+b.Probe("postgres"))
 	awaitCopies(b, "ledger", "current current")
-	assert.NotContains(b.T, admitsFreeze(b, "ledger", primary.Name), "assumed")
+	awaitFreezePlan(b, "ledger", primary.Name, planned)
 
 	replica.Query("ALTER SYSTEM SET primary_conninfo = ''")
 	replica.Query("SELECT pg_reload_conf()")
 	awaitCopies(b, "ledger", "current stopped")
 	rejectsFreeze(b, "ledger", "ledger-1 does not replicate", primary.Name)
-	admitsFreeze(b, "ledger", replica.Name)
+	awaitFreezePlan(b, "ledger", replica.Name, planned)
 
 	replica.Query("SELECT pg_promote()")
 	awaitCopies(b, "ledger", "diverged diverged")
@@ -109,14 +111,6 @@ func awaitCopies(b *testbed.Bed, policy, states string) {
 func planFreeze(b *testbed.Bed, policy string, pods []string) (string, error) {
 	return b.Admin().Try("mooring", "chaos", "run", "--dry-run", "--fault=freeze", "--duration=25s", "--policy", policy,
 		"--pods", strings.Join(pods, ","), fmt.Sprint("--count=", len(pods)))
-}
-
-func admitsFreeze(b *testbed.Bed, policy string, pods ...string) string {
-	b.T.Helper()
-	out, err := planFreeze(b, policy, pods)
-	require.NoError(b.T, err, out)
-	b.T.Log(out)
-	return out
 }
 
 func rejectsFreeze(b *testbed.Bed, policy, reason string, pods ...string) {

@@ -22,9 +22,6 @@ func TestIncidentsOfApplications(t *testing.T) {
 
 // Most operators require TLS, and most installations have no login.
 func TestIncidentsOverTLS(t *testing.T) {
-	missed := map[string]string{
-		"mongodb-collection-scan": "the TLS of MongoDB is unread in the recording",
-	}
 	known, all := knownIncidents(), map[string]incident{}
 	for _, name := range []string{
 		"column-dropped", "prepared-limit", "queue-at-maxmemory", "matview-refresh", "read-only-after-failover",
@@ -33,10 +30,11 @@ func TestIncidentsOverTLS(t *testing.T) {
 		"healthy-bullmq", "healthy-job-queue", "healthy-cron-report",
 	} {
 		in := known[name]
-		in.tls, in.noLogin, in.missed = true, true, missed[name]
+		in.tls = true
+		in.noLogin = true
 		all[name] = in
 	}
-	score(t, all, expect.Record{Right: 11, Of: 12})
+	score(t, all, expect.Record{Right: 12, Of: 12})
 }
 
 func TestUnreadTLS(t *testing.T) { score(t, unreadIncidents(), expect.Record{Right: 7, Of: 7}) }
@@ -51,7 +49,7 @@ func TestDistributedIncidentsRound1(t *testing.T) { score(t, round1, expect.Reco
 
 func TestDistributedIncidentsRound2(t *testing.T) { score(t, round2, expect.Record{Right: 12, Of: 12}) }
 
-func TestDistributedIncidentsRound3(t *testing.T) { score(t, round3, expect.Record{Right: 9, Of: 11}) }
+func TestDistributedIncidentsRound3(t *testing.T) { score(t, round3, expect.Record{Right: 10, Of: 11}) }
 
 func TestDistributedTiDBIncidents(t *testing.T) {
 	playTiDBIncidents(t, tidbIncidents, judgeScore(t, tidbIncidents, expect.Record{Right: 5, Of: 5}))

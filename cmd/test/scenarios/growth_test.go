@@ -106,11 +106,11 @@ func recreatedPodGetsItsSize(b *testbed.Bed) {
 	require.Zero(b.T, db.OOMKills())
 }
 
-// Without autoscaling, a recreated pod is killed while it loads its data. A manual resize rescues it.
+// Without autoscaling and reapply, a recreated pod is killed while it loads its data. A manual resize rescues it.
 func crashLoopIsResized(b *testbed.Bed) {
 	const resize = "target: {policy: queue}, resources: {memory: 256Mi}"
 	db := b.Redis("queue-0", slowRedis)
-	b.Policy("queue", "engine: redis")
+	b.Policy("queue", "engine: redis, resize: {reapply: false}")
 	b.Declare("InstanceResize", "first", resize)
 	b.Until("memory has grown", func() bool { return db.MemoryMiB() == 256 })
 	storeMiB(db, 80)

@@ -33,7 +33,7 @@ func importBesideAMigration() incident {
 	var imported atomic.Bool
 	in := incident{
 		tls: true, millicores: 500, cause: []string{titled("expensive|heavy|slower"), "from person p join event"},
-		misleads: "for a dropped index|" + raisesCPU,
+		misleads: "dropped index|" + raisesCPU,
 		setup: func(k *ledger) {
 			k.rate, k.work = 10, func(s *ledgerSession) {
 				tenant := 1 + rand.N(8)

@@ -117,8 +117,7 @@ var round3 = map[string]incident{
 		cause: []string{titled("11000|duplicate ?key")}, misleads: sqlAdvice,
 		trigger: sending("migration", `{"createIndexes": "drafts", "indexes": [{"key": {"slug": 1}, "name": "slug", "unique": true}]}`,
 			`{"renameCollection": "admin.drafts", "to": "admin.posts", "dropTarget": true}`),
-		proof:  applicationLogged("E11000"),
-		missed: "the TLS of MongoDB is unread in the recording",
+		proof: applicationLogged("E11000"),
 	},
 	// EnterpriseDB/repmgr#654: a standby is cloned at a limited rate.
 	"healthy-paced-clone": {

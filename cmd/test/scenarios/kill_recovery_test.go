@@ -23,6 +23,7 @@ func TestRecoveryFromKills(t *testing.T) {
 		state.PostgreSQL: {(*testbed.Bed).Postgres, createTable, sum},
 		state.MariaDB:    {(*testbed.Bed).MariaDB, createSchema + createTable, useSchema + sum},
 		state.MySQL:      {(*testbed.Bed).MySQL, createSchema + createTable, useSchema + sum},
+		state.Redis:      {appendOnlyRedis, "SET kept 4711", "GET kept"},
 		state.MongoDB: {
 			(*testbed.Bed).MongoDB,
 			`{"insert": "kept", "documents": [{"n": 4711}], "writeConcern": {"j": true}}`, `{"find": "kept"}`,
@@ -37,6 +38,7 @@ func TestRecoveryFromKills(t *testing.T) {
 		for engine, e := range engines {
 			cases[string(engine)] = func(b *testbed.Bed) {
 				db := e.start(b, string(engine)+"-0", testbed.Spec{Memory: "1Gi"})
+				b.Policy(string(engine), "engine: "+string(engine)) // so that the agent can read the pod's command
 				db.Query(e.write)
 				for restarts, kind := range []string{"process-kill", "container-kill"} {
 					killServer(b, db, kind)
@@ -47,6 +49,11 @@ func TestRecoveryFromKills(t *testing.T) {
 		}
 		b.Together(cases)
 	})
+}
+
+func appendOnlyRedis(b *testbed.Bed, name string, s testbed.Spec) *testbed.Database {
+	s.Args += " --appendonly yes"
+	return b.Redis(name, s)
 }
 
 // killServer repeats the request until the agent has found the server's current process.

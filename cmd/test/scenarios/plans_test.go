@@ -203,9 +203,9 @@ SELECT c.name, o.total FROM customers c JOIN orders o ON o.customer_id = c.id WH
 // A queue is analyzed while all of its jobs are pending, and a batch then finishes nearly all of them.
 func staleStatistics(b *testbed.Bed) {
 	db := b.Postgres("jobs-0", testbed.Spec{Args: "-c autovacuum=off"})
-	db.Query(`CREATE TABLE job AS SELECT n AS id, CASE WHEN n > 99990 THEN 0 ELSE 1 END AS state FROM generate_series(1, 100000) n;
+	db.Query(grantScripts(b, "postgresql.sql") + `CREATE TABLE job AS SELECT n AS id, CASE WHEN n > 99990 THEN 0 ELSE 1 END AS state FROM generate_series(1, 100000) n;
 CREATE INDEX ON job (state); ANALYZE job`)
-	b.Policy("jobs", "engine: postgresql, "+withPlans("postgres"))
+	b.Policy("jobs", "engine: postgresql, "+withPlans("mooring"))
 	db.Pgbench("SELECT sum(id) FROM job WHERE state = 0;", "-c 2 -R 15 -L 1000")
 	digest := awaitDigest(b, db, "^select sum")
 	time.Sleep(baselineTime)
@@ -237,13 +237,13 @@ func droppedIndexUnderSysbench(b *testbed.Bed, db *testbed.Database, policy, spe
 	return out
 }
 
-// Plans are enabled only after the statements were first seen, and with a superuser, whom no privilege restrains.
+// Plans are enabled only after the statements were first seen, and the probe's account is a superuser.
 func planningDoesNoHarm(b *testbed.Bed) {
 	const table, column = `"账户 <i>"`, `"客户""s"`
 	db := b.Postgres("audit-0", testbed.Spec{})
-	db.Query(`CREATE TABLE calls (n int); CREATE TABLE ` + table + ` AS SELECT n AS ` + column + `, 0 AS balance
+	db.Query(grantScripts(b, "postgresql.sql") + `CREATE TABLE calls (n int); CREATE TABLE ` + table + ` AS SELECT n AS ` + column + `, 0 AS balance
 FROM generate_series(1, 20000) n; ANALYZE;
-CREATE FUNCTION count_call() RETURNS int LANGUAGE sql AS 'INSERT INTO calls VALUES (1) RETURNING n';
+CREATE FUNCTION count_call() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'INSERT INTO calls VALUES (1) RETURNING n';
 CREATE FUNCTION claims_immutable() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN count_call(); END'`)
 	b.Policy("audit", "engine: postgresql, probe: {secretRef: {name: probe-postgres}}")
 	const work = "BEGIN;\nUPDATE " + table + " SET balance = 1 WHERE " + column + " = 7;\nDELETE FROM " + table + ";\n" +
@@ -264,7 +264,7 @@ CREATE FUNCTION claims_immutable() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BE
 	for range 5 {
 		assert.Contains(b.T, plan(lying), "would write")
 	}
-	assert.LessOrEqual(b.T, strings.Count(db.Log(), "in a read-only transaction"), 2, "a failure must be remembered")
+	assert.LessOrEqual(b.T, strings.Count(db.Log(), "the statement cannot be planned"), 2, "a failure must be remembered")
 	assert.Equal(b.T, "0|20000|0", db.Query("SELECT (SELECT count(*) FROM calls), count(*), sum(balance) FROM "+table))
 	assert.Contains(b.T, plan("select 1"), "not SQL")
 	assert.Contains(b.T, plan("0123456789abcdef"), "no text of digest")
@@ -286,7 +286,10 @@ func slowShardHasAnotherPlan(b *testbed.Bed) {
 		shards = append(shards, b.Postgres(fmt.Sprint("ledger-", i), testbed.Spec{Labels: map[string]string{"shard": fmt.Sprint("s", i)}}))
 	}
 	createEntries(shards[0], shards[1])
-	b.Policy("ledger", "engine: postgresql, shardLabel: shard, "+withPlans("postgres"))
+	for _, db := range shards {
+		db.Query(grantScripts(b, "postgresql.sql"))
+	}
+	b.Policy("ledger", "engine: postgresql, shardLabel: shard, "+withPlans("mooring"))
 	for _, db := range shards {
 		defer db.Pgbench(entryLookup, "-c 2 -R 20 -L 1000").Kill()
 	}

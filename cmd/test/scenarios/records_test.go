@@ -282,7 +282,11 @@ func recordsSurvive(b *testbed.Bed, dba testbed.User, state string) {
 
 	b.Agent().Crash()
 	b.Agent().Resume()
-	b.T.Log(dba.Await(`(?s)while_full.*before_full.*no\s+agent\s+was\s+recording`, "mooring", "records", db.Name))
+	b.Eventually("a search says that it lacks the agent's downtime", func(c *assert.CollectT) {
+		out, err := dba.Try("mooring", "records", db.Name)
+		assert.Regexp(c, `(?s)while_full.*before_full.*no\s+agent\s+was\s+recording`, out)
+		assert.ErrorContains(c, err, "may lack matching records")
+	})
 	assert.False(b.T, onDisk("hush|invalid page"), "no literal and no line of a log is stored")
 
 	b.Policy("notes", "engine: postgresql, statements: {text: 'Off'}")

@@ -99,11 +99,12 @@ func TestDistributedShardDrillOfMongoDB(t *testing.T) {
 		d.Gateway.Query(`{"enableSharding": "shop", "primaryShard": "rs1"}`)
 		b.Probe("mooring")
 		b.Kubectl("mooring", "adopt", "orders", "--apply", "--allow-chaos", "--probe-secret=probe-mooring")
-		b.Kubectl("patch", "databasepolicy/orders", "--type=merge", `-p={"spec":{"chaos":{"maxAffected":1}}}`)
+		b.Kubectl("patch", "databasepolicy/orders", "--type=merge", `-p={"spec":{"chaos":{"maxAffected":1,"allowQuorumLoss":true}}}`)
 		b.Admin().Await("^cfg rs0 rs0 rs1 rs1$", "get", "databasepolicy/orders", "-o=jsonpath={.status.instances[*].shard}")
 		for _, db := range d.Members() {
 			awaitMetric(b, fmt.Sprintf(`mooring_instance_info\{.*pod=%q,policy="\w`, db.Name))
 		}
+		awaitFreezePlan(b, "orders", replica.Name, "write concern")
 		b.Service("mongos", 27017, map[string]string{"app.kubernetes.io/component": "mongos"})
 		canarySecret(b, "mooring.dev/canary-services: mongos")
 		flags := []string{"--duration=6s", "--canary=mongos", "--canary-secret=canary", "--canary-database=shop"}

@@ -48,7 +48,8 @@ func tmpfsOutlivesContainer(name string, spec testbed.Spec) func(*testbed.Bed) {
 			out, err := b.Admin().Try("mooring", "resize", "--policy", name, "--memory", "200Mi", "--dry-run")
 			return err != nil && strings.Contains(out, "memory-backed volumes")
 		})
-		b.Admin().Await("headroom", "mooring", "resize", "--policy", name, "--memory", "384Mi", "--dry-run")
+		b.Admin().Await("headroom", "mooring", "resize", "--policy", name, "--memory", "384Mi", "--dry-run",
+			"--accept-risk", "unknown-cache")
 	}
 }
 

@@ -118,7 +118,7 @@ func (s auditedTiDB) failedCommit() {
 	require.NoError(s.T, run("BEGIN OPTIMISTIC"))
 	require.NoError(s.T, run("UPDATE branch SET total = total + 1 WHERE id = 1"))
 	require.ErrorContains(s.T, run("SELECT missing FROM branch"), "1054")
-	s.Admin().Await("idle in transaction.*select missing", "mooring", "sessions")
+	s.Admin().Await("idle in transaction.*select …", "mooring", "sessions")
 
 	s.db.Query("UPDATE test.branch SET total = total + 2 WHERE id = 1")
 	require.ErrorContains(s.T, run("COMMIT"), "9007")

@@ -312,7 +312,7 @@ func (r *verdictRun) judgePage(s *faultedServer, now time.Time) {
 	page, err := r.agent.Explain(r.T.Context(), &agentpb.ExplainRequest{Instance: s.id})
 	assert.NoError(r.T, err, s)
 	for _, change := range page.GetChanges() {
-		require.NotEqual(r.T, string(state.ChangeFault), change.GetKind(), "the agent knows its faults: run make measure-verdicts")
+		require.NotEqual(r.T, string(state.ChangeFault), change.GetKind(), "the agent knows its faults: run make bench-verdicts")
 	}
 	if s.suffers(now) {
 		assert.NotEqual(r.T, agentpb.VerdictHealthy, page.GetVerdict().GetValue(), "the page of %v", s)

@@ -1,15 +1,15 @@
 // Command suites holds the table of Mooring's test suites, and runs those that have no valid result:
 //
-//	make suites                    # what is valid, and how long the rest will take
+//	make suites                    # the release check: what is valid, and how long the rest will take
 //	make test-release              # run the rest
-//	make test-release SINCE=main   # only the suites that cover a file changed since that revision
+//	make test-release SINCE=main   # the suites and variants that cover a file changed since that revision
 //	make test-release SUITES='e2e-* demo'
 //
 // A result is recorded with its commit and a fingerprint of the suite's command and covered files. It is valid for
 // every work tree with the same fingerprint, so it survives a rebase and is shared between clones. A failure does not
 // stop the run, and an interrupted suite records nothing.
 //
-// To add a suite, add a row in table.go.
+// To add a suite, add a row in table.go, or in variants.go.
 package main
 
 import (
@@ -59,7 +59,6 @@ func parse() options {
 	var o options
 	flag.BoolVar(&o.run, "run", false, "run the selected suites that have no valid pass")
 	flag.BoolVar(&o.describe, "describe", false, "print the command, needs and covered paths of the selected suites")
-	flag.BoolVar(&o.extendedOnly, "extended", false, "select only the suites of make test-extended")
 	flag.StringVar(&o.since, "since", "", "select only the suites that cover a file changed since this `revision`")
 	flag.StringVar(&o.dir, "results", "", "`folder` for results and logs (default: suites in the cache directory)")
 	flag.Parse()

@@ -197,12 +197,21 @@ func TestSinceSelectsWhatAChangeTouches(t *testing.T) {
 	require.Equal(t, []string{"agent"}, p.mustRun(selection{since: base}))
 }
 
-func TestExtendedSelectsItsStage(t *testing.T) {
+func TestVariantRunsOnlyWhenItsCodeChangesOrByName(t *testing.T) {
 	p := newProject(t)
-	p.add("slow", "true", code("agent"))
-	p.add("short", "true", code("agent"))
-	p.suites[1].stage = extended
-	require.Equal(t, []string{"short"}, p.mustRun(selection{extendedOnly: true}))
+	p.add("always", "true", code("controller"))
+	p.add("slow", "true", code("agent/*.go"))
+	p.suites[1].stage = variant
+	base := p.commit()
+
+	require.Equal(t, []string{"always"}, p.mustRun(selection{}))
+	require.Empty(t, p.mustRun(selection{since: base}))
+
+	p.write("agent/agent.go", "2")
+	require.Equal(t, []string{"slow"}, p.mustRun(selection{since: base}))
+
+	p.write("agent/agent.go", "3")
+	require.Equal(t, []string{"slow"}, p.mustRun(selection{names: []string{"slow"}}))
 }
 
 func TestSuiteWithAMissingNeedDoesNotPass(t *testing.T) {

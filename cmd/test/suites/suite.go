@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// stage says when a suite is due. The release check runs every stage.
+// stage says when a suite is due.
 type stage string
 
 const (
-	inCI     stage = "CI"
-	extended stage = "extended"
-	release  stage = "release"
+	// release suites form the release check, which every release passes.
+	release stage = "release"
+	// A variant is due only when a file that it covers has changed.
+	variant stage = "variant"
 )
 
 type suite struct {
@@ -31,6 +32,7 @@ type suite struct {
 func (s suite) duration() time.Duration { return time.Duration(s.minutes) * time.Minute }
 
 // coverage lists files and folders by their paths from the top of the repository. "." is everything.
+// A path with wildcards names files.
 type coverage struct {
 	// code is covered without its tests, so that a changed unit test does not invalidate a slow suite.
 	code []string
@@ -56,8 +58,15 @@ func (c coverage) has(file string) bool {
 
 func within(paths []string, file string) bool {
 	return slices.ContainsFunc(paths, func(p string) bool {
-		return p == "." || p == file || strings.HasPrefix(file, p+"/")
+		return p == "." || matches(p, file) || strings.HasPrefix(file, p+"/")
 	})
+}
+
+// matches treats a malformed pattern as one that matches nothing.
+func matches(pattern, name string) bool {
+	matched, err := path.Match(pattern, name)
+
+	return matched && err == nil
 }
 
 // inParts divides a suite that takes over an hour. The %s in its command becomes "1/N" to "N/N".
@@ -73,18 +82,17 @@ func inParts(count int, whole suite) []suite {
 	return parts
 }
 
-// selection narrows the table. Its zero value selects every suite.
+// selection chooses from the table. Its zero value selects the release check.
 type selection struct {
 	// names may contain wildcards.
-	names        []string
-	since        string
-	extendedOnly bool
+	names []string
+	since string
 }
 
 func (o selection) apply(tree checkout, all []suite) ([]suite, error) {
 	for _, pattern := range o.names {
 		if !slices.ContainsFunc(all, func(s suite) bool { return s.matches(pattern) }) {
-			return nil, fmt.Errorf("no suite matches %q; \"make suites\" lists their names", pattern)
+			return nil, fmt.Errorf("no suite matches %q; \"make suites SUITES='*'\" lists their names", pattern)
 		}
 	}
 	var changed []string
@@ -98,15 +106,12 @@ func (o selection) apply(tree checkout, all []suite) ([]suite, error) {
 	for _, s := range all {
 		named := len(o.names) == 0 || slices.ContainsFunc(o.names, s.matches)
 		touched := o.since == "" || slices.ContainsFunc(changed, s.covers.has)
-		if named && touched && (!o.extendedOnly || s.stage == extended) {
+		due := s.stage == release || len(o.names) > 0 || o.since != ""
+		if named && touched && due {
 			selected = append(selected, s)
 		}
 	}
 	return selected, nil
 }
 
-// matches treats a malformed pattern as one that matches nothing.
-func (s suite) matches(pattern string) bool {
-	matched, err := path.Match(pattern, s.name)
-	return matched && err == nil
-}
+func (s suite) matches(pattern string) bool { return matches(pattern, s.name) }

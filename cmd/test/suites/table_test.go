@@ -46,17 +46,18 @@ func TestEveryRowIsComplete(t *testing.T) {
 		require.Positive(t, s.minutes, s.name)
 		require.LessOrEqual(t, s.duration(), time.Hour, "divide %s with inParts", s.name)
 		require.Contains(t, targets, target(s), s.name)
-		require.NotContains(t, s.command, "%", s.name)
+		require.NotContains(t, s.command, "%s", s.name)
 		for _, path := range slices.Concat(s.covers.code, s.covers.tests) {
-			_, err := os.Stat(filepath.Join(top, path))
-			require.NoError(t, err, "%s covers a path that is gone", s.name)
+			existing, err := filepath.Glob(filepath.Join(top, path))
+			require.NoError(t, err)
+			require.NotEmpty(t, existing, "%s covers %s, which is gone", s.name, path)
 		}
 	}
 }
 
 func TestEveryTestTargetHasARow(t *testing.T) {
-	// These only run other targets, or write files.
-	notSuites := []string{"suites", "test-release", "test-extended", "unit", "monitoring-test", "matrix", "recordings"}
+	// These only run other targets or a part of them, or write files.
+	notSuites := []string{"suites", "test-release", "unit", "monitoring-test", "scenarios-quick", "e2e-quick", "recordings"}
 	sections := found(t, "Makefile", `(?ms)^##@ ((?:Test|Before a release).*?)^##@ (?:Package|Benchmarks)`)
 	for _, match := range regexp.MustCompile(`(?m)^([a-z0-9-]+):.*## `).FindAllStringSubmatch(strings.Join(sections, "\n"), -1) {
 		listed := slices.ContainsFunc(table(), func(s suite) bool { return target(s) == match[1] })
@@ -64,9 +65,23 @@ func TestEveryTestTargetHasARow(t *testing.T) {
 	}
 }
 
-func TestEveryReleaseHasAnUpgradeRow(t *testing.T) {
-	for version := range strings.FieldsSeq(found(t, "Makefile", `(?m)^RELEASES = (.+)$`)[0]) {
-		require.Contains(t, commands(), "make upgrade-test RELEASES="+version)
+func TestReleaseCheckTakesAtMostFiveHours(t *testing.T) {
+	check, err := selection{}.apply(top, table())
+	require.NoError(t, err)
+
+	var total time.Duration
+	for _, s := range check {
+		total += s.duration()
+	}
+
+	require.LessOrEqual(t, total, 300*time.Minute, "make a suite shorter, or make it a variant")
+}
+
+func TestVariantsHaveFewPaths(t *testing.T) {
+	for _, s := range table() {
+		if s.stage == variant {
+			require.LessOrEqual(t, len(s.covers.code)+len(s.covers.tests), 5, s.name)
+		}
 	}
 }
 
@@ -79,17 +94,6 @@ func TestEveryOptionalEndToEndCaseHasARow(t *testing.T) {
 	require.Subset(t, played, found(t, "cmd/test/e2e/acts.go", `name: "([a-z-]+)"[^}]*(?:\}, )?aside: true`))
 }
 
-func TestCIStageIsWhatCIRuns(t *testing.T) {
-	steps := append([]string{"test"}, strings.Fields(found(t, ".ci/run", `for target in (.+); do`)[0])...)
-	var listed []string
-	for _, s := range table() {
-		if s.stage == inCI {
-			listed = append(listed, target(s))
-		}
-	}
-	require.Equal(t, steps, listed)
-}
-
 func TestWhatAChangeTouches(t *testing.T) {
 	touched := func(file string) (names []string) {
 		for _, s := range table() {
@@ -99,12 +103,24 @@ func TestWhatAChangeTouches(t *testing.T) {
 		}
 		return names
 	}
-	require.Equal(t, []string{"test", "verify"}, touched("docs/resizing.md"))
-	require.Equal(t, []string{"test", "verify"}, touched("exporter/snapshot_test.go"))
-	require.Contains(t, touched("docs/getting-started.md"), "e2e-quick")
-	require.Len(t, touched("go.mod"), len(table()))
-	require.Subset(t, touched("bpf/internal/probe/headers/event.h"), []string{"kernel", "drivers", "tidb", "demo", "scenarios"})
-	require.NotContains(t, touched("bpf/internal/probe/headers/event.h"), "install")
-	require.Subset(t, touched("controller/internal/resize/doc.go"), []string{"race", "scenarios", "e2e-current"})
-	require.NotContains(t, touched("controller/internal/resize/doc.go"), "crash-part1")
+
+	// "test" and "verify" cover every file.
+	for file, want := range map[string][]string{
+		"docs/resizing.md":                         nil,
+		"Makefile":                                 nil,
+		"exporter/snapshot_test.go":                nil,
+		"docs/getting-started.md":                  {"e2e"},
+		"agent/internal/errorlog/tail.go":          {"scenarios"},
+		"agent/internal/rules/table.go":            {"inspection", "scenarios"},
+		"agent/internal/indexadvice/index.go":      {"plans", "scenarios"},
+		"controller/internal/resize/doc.go":        {"scenarios", "e2e", "e2e-growth"},
+		"controller/internal/extender/extender.go": {"scheduler", "scenarios"},
+		"agent/cri/doc.go":                         {"runtime", "scenarios", "e2e", "e2e-middle", "e2e-legacy", "e2e-docker", "e2e-runtime"},
+	} {
+		require.Equal(t, append([]string{"test", "verify"}, want...), touched(file), file)
+	}
+
+	probe := touched("bpf/internal/probe/headers/event.h")
+	require.Subset(t, probe, []string{"kernel", "core-5.10", "drivers", "demo", "4.19-jobs", "scenarios"})
+	require.NotContains(t, probe, "install")
 }

@@ -120,7 +120,26 @@ func startKernel() (job, error) {
 			return job{}, err
 		}
 	}
-	return j, nil
+	return j, creditEntropy()
+}
+
+// creditEntropy makes the kernel's random generator ready. Linux 4.19 would otherwise block getrandom for minutes,
+// until an idle guest has had enough interrupts (drivers/char/random.c). A disposable guest needs no strong keys.
+func creditEntropy() error {
+	const bits = 512
+
+	device, err := os.Open("/dev/urandom")
+	if err != nil {
+		return fmt.Errorf("open the random device: %w", err)
+	}
+	defer device.Close()
+
+	err = unix.IoctlSetPointerInt(int(device.Fd()), unix.RNDADDTOENTCNT, bits)
+	if err != nil {
+		return fmt.Errorf("credit entropy: %w", err)
+	}
+
+	return nil
 }
 
 func loadModule(file string) error {

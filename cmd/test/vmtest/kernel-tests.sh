@@ -3,7 +3,8 @@
 #
 #   kernel-tests.sh core     one boot per cgroup version, with every class of change
 #   kernel-tests.sh quick    core, and the tests that run on the host
-#   kernel-tests.sh split    quick, and all other tests except the slowest in the VM
+#   kernel-tests.sh rest     the tests that quick omits, except the slowest, in the VM
+#   kernel-tests.sh slow     the slowest tests in the VM
 #   kernel-tests.sh vm       every test and every probe mode in the VM; on arm64, a selection
 #   kernel-tests.sh v1       the tests for cgroup v1 in the VM
 #   kernel-tests.sh engines  the tests with MySQL, MongoDB and Patroni on the host
@@ -25,6 +26,9 @@ readonly host_packages=(./controller/canary ./agent/active ./agent/servercache .
 # These tests of agent/load also need no particular kernel.
 readonly host_tests=(TestSessionsInMariaDB TestSessionsInPostgres TestSessionsInRedis)
 
+# These tests of agent/internal/statement need the tracepoint probe, but no particular kernel.
+readonly session_tests=(Test{Audit,Blockers,IdleBlockers}OfRealSessions)
+
 # CI runs only these tests in the VM. The real agent pins, resizes, applies each class of change, and counts
 # statements with fentry. Each name must be unique in the repository.
 readonly core_tests=(
@@ -36,7 +40,7 @@ readonly core_v1_tests=(
 	TestV1PinDoesNotStallAndIsReverted TestV1SocketOwnersForLinux419 TestOpensOfTheInstanceAreDenied
 )
 
-# In "split", the statement tests run on the host with the tracepoint probe. The VM repeats these with the fentry
+# In "quick", the statement tests run on the host with the tracepoint probe. "rest" repeats these with the fentry
 # probe: each protocol, TLS, and the tests that expect different results from the two probes.
 readonly fentry_tests=(
 	TestAChangeWhoseClientIsGoneIsAudited TestCallsOfServers TestMongoAnswers TestOnePortInTwoPods
@@ -49,7 +53,7 @@ readonly fentry_tests=(
 # This statement test loads a kernel module, so it never runs on the host.
 readonly module_test=TestKernelTLS
 
-# Stress tests, and others that are slow in emulation. They run in "vm", which "make test-release" includes.
+# Stress tests, and others that are slow in emulation. They run in "slow" and "vm".
 readonly slow_tests=(
 	TestADatabaseWithAFullCacheShrinksAndServes TestFullCacheUsesThePredictedMemory TestCPUIsTakenAwayInStepsAndGivenBack
 	TestHostileClientsOfARunningAgent TestTLSTextIsSampledOverItsBudget
@@ -83,29 +87,45 @@ excluded=()
 
 core() {
 	MOORING_TEST_MODES=fentry start vm-core several "${core_tests[@]}"
-	VMTEST_CGROUP=1 tags=kernelv1 start vm-core-v1 several "${core_v1_tests[@]}"
+	# Debian's 6.12 has no memory controller for cgroup v1.
+	[[ $VMTEST_KERNEL == 6.12 ]] || VMTEST_CGROUP=1 tags=kernelv1 start vm-core-v1 several "${core_v1_tests[@]}"
 }
+
+# Without this tracepoint, the host tests only the probe's fallback to system calls.
+host_has_tracepoint() { grep -q sock_recv_length /sys/kernel/btf/vmlinux; }
 
 quick() {
 	local package
 	core
-	if host_is_usable; then
-		MOORING_TEST_MODES=tracepoint start host "$probe" $(kernel_tests "$probe" | except "$module_test")
-		for package in "${host_packages[@]}"; do
-			start host "$package" $(kernel_tests "$package")
-		done
-		start host ./agent/load "${host_tests[@]}"
-		excluded+=("${host_packages[@]}" "${host_tests[@]}")
-		# Without this tracepoint, the host has tested only the probe's fallback to system calls.
-		if grep -q sock_recv_length /sys/kernel/btf/vmlinux; then
-			MOORING_TEST_MODES=tracepoint start host ./agent/internal/statement Test{Audit,Blockers,IdleBlockers}OfRealSessions
-			excluded+=($(kernel_tests "$probe" | except "${fentry_tests[@]}") Test{Audit,Blockers,IdleBlockers}OfRealSessions)
-		fi
-		export MOORING_TEST_MODES=fentry
-		excluded+=("${core_tests[@]}")
-	else
+	if ! host_is_usable; then
 		echo 'This host lacks BTF, cgroup v2 or namespaces. "make test-kernel" runs its share of the tests in the virtual machine.'
+		return
 	fi
+	MOORING_TEST_MODES=tracepoint start host "$probe" $(kernel_tests "$probe" | except "$module_test")
+	for package in "${host_packages[@]}"; do
+		start host "$package" $(kernel_tests "$package")
+	done
+	start host ./agent/load "${host_tests[@]}"
+	if host_has_tracepoint; then
+		MOORING_TEST_MODES=tracepoint start host ./agent/internal/statement "${session_tests[@]}"
+	fi
+}
+
+# exclude_quick leaves out what quick runs on this host.
+exclude_quick() {
+	host_is_usable || return 0
+	export MOORING_TEST_MODES=fentry
+	excluded+=("${core_tests[@]}" "${host_packages[@]}" "${host_tests[@]}")
+	if host_has_tracepoint; then
+		excluded+=($(kernel_tests "$probe" | except "${fentry_tests[@]}") "${session_tests[@]}")
+	fi
+}
+
+# other_machines runs the tests that need reboots or another topology.
+other_machines() {
+	VMTEST_BOOTS=4 tags=kernel,boots start vm-reboots ./cmd/mooring-agent TestTheNodeGoesDown
+	VMTEST_CPUS=4 tags=kernel,cores start vm-four-cpus ./agent TestExclusiveCores
+	VMTEST_CMDLINE=numa=off tags=kernel,cores start vm-no-numa ./agent TestExclusiveCoresOnOneNode
 }
 
 remaining_in_vm() {
@@ -121,17 +141,21 @@ remaining_in_vm() {
 case $mode/$VMTEST_ARCH in
 core/amd64) core ;;
 quick/amd64) quick ;;
-split/amd64)
-	quick
+rest/amd64)
+	exclude_quick
 	excluded+=("${slow_tests[@]}")
 	remaining_in_vm
 	;;
+slow/amd64)
+	for package in $(packages_with "^func ($(IFS='|' && echo "${slow_tests[*]}"))\\("); do
+		# One of the slow tests starts the CLI.
+		inputs=$PWD/bin/mooringctl start vm "$package" $(kernel_tests "$package" | grep -xF -f <(printf '%s\n' "${slow_tests[@]}"))
+	done
+	other_machines
+	;;
 vm/amd64)
-	# One of the slow tests starts the CLI.
 	inputs=$PWD/bin/mooringctl remaining_in_vm
-	VMTEST_BOOTS=4 tags=kernel,boots start vm-reboots ./cmd/mooring-agent TestTheNodeGoesDown
-	VMTEST_CPUS=4 tags=kernel,cores start vm-four-cpus ./agent TestExclusiveCores
-	VMTEST_CMDLINE=numa=off tags=kernel,cores start vm-no-numa ./agent TestExclusiveCoresOnOneNode
+	other_machines
 	;;
 vm/arm64)
 	if [[ $VMTEST_KERNEL != 6.12 ]]; then
@@ -160,7 +184,7 @@ engines/amd64)
 	;;
 loss/amd64) tags=kernel,release start host ./controller/canary TestLossInTwentyFailovers ;;
 *)
-	echo "usage: kernel-tests.sh core | quick | split | vm | v1 | engines | loss" >&2
+	echo "usage: kernel-tests.sh core | quick | rest | slow | vm | v1 | engines | loss" >&2
 	exit 2
 	;;
 esac

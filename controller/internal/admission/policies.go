@@ -91,7 +91,7 @@ func (e *Enforcer) denial(ctx context.Context, q *admissionv1.AdmissionRequest, 
 	kind := schema.GroupVersionKind(q.Kind)
 	attributes, err := admission.NewVersionedAttributes(admission.NewAttributesRecord(
 		objects[0], objects[1], kind, q.Namespace, q.Name, schema.GroupVersionResource(q.Resource), "",
-		admission.Operation(q.Operation), nil, false, &user.DefaultInfo{Name: q.UserInfo.Username}), kind, nil)
+		admission.Operation(q.Operation), nil, false, &user.DefaultInfo{Name: q.UserInfo.Username, Groups: q.UserInfo.Groups}), kind, nil)
 	if err != nil {
 		return "", err
 	}

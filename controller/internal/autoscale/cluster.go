@@ -78,7 +78,7 @@ func (m *member) demand(d *agentpb.Demand) state.Demand {
 	case m.missing != nil:
 		return state.Demand{Reason: state.DemandNotMeasured, Evidence: m.missing.Message}
 	case d == nil:
-		return state.Demand{Reason: state.DemandNotMeasured, Evidence: "the agent has not applied the policy yet, or is too old"}
+		return state.Demand{Reason: state.DemandNotMeasured, Evidence: "the agent has not applied the policy yet"}
 	}
 	return demandOf(d)
 }

@@ -170,7 +170,7 @@ func (c *cluster) followTemplate(d dimension, was, is int64) {
 func (c *cluster) need(d dimension) (need int64) {
 	for _, m := range c.members {
 		measured, _ := c.measured(m, d)
-		// Older agents report no need.
+		// Without a measured need, the memory in use decides.
 		need = max(need, cmp.Or(measured.Need, pick(d, 0, m.instance.GetResources().GetMemoryInUseBytes()/85*100>>20<<20)))
 	}
 	return need

@@ -5,8 +5,9 @@
 // database cluster is stored in a DatabaseSize and shown in status.sizes, and the other members and recreated pods
 // follow it. A decrease is one ordinary resize of the whole cluster.
 //
-// With spec.resize.reapply, the same object stores the limits of manual resizes. Their recreated pods pass the same dry
-// run, but get an ordinary resize with the guards and approvals of the original.
+// Unless spec.resize.reapply is false, the same object stores the limits of manual resizes. A recreated pod gets an
+// increase back before its server starts, and the size of its cache in a second resize. A decrease is opt-in, and is an
+// ordinary resize with the guards and approvals of the original.
 //
 // The other durable state is the resizes and an annotation on each expanding claim. Each is created by one write, and
 // the stored sizes are updated from them, so the controller can be killed at any point.

@@ -79,7 +79,7 @@ func (c *cluster) limitAtExit(m *member) (limit int64, settled bool) {
 func (m *member) reachedLimit(exit *corev1.ContainerStateTerminated, limit int64) bool {
 	evidence := m.instance.Status.Reply.GetPodMemory()[string(m.Pod.UID)]
 	if evidence == nil {
-		return true // older agents report none
+		return true // nothing contradicts the exit reason
 	}
 	if at := evidence.GetExhausted(); at != nil && exit.FinishedAt.Sub(at.AsTime()) < exitFollows {
 		return true

@@ -17,7 +17,8 @@ const maxPodLimits = 1024
 // reapplies reports whether recreated pods get the limits of their manual resizes. Autoscaling takes precedence.
 func reapplies(p *v1alpha1.DatabasePolicy, d dimension) bool {
 	_, high := bounds(p.Spec.Autoscale, d)
-	return p.Spec.Resize != nil && p.Spec.Resize.Reapply && (high == 0 || !p.Spec.Autoscale.Acts())
+	readable := p.Annotations[kube.InvalidAnnotation] == ""
+	return readable && p.Spec.Resize.ReappliesIncreases() && (high == 0 || !p.Spec.Autoscale.Acts())
 }
 
 // podLimits brings the stored limits of pods up to date with finished resizes. Like updateSize, it is idempotent.
@@ -70,16 +71,19 @@ func (h history) recordLimits(d dimension, byPod map[string]v1alpha1.PodLimit) {
 					Pod: x.Pod, PodUID: x.UID, Revision: x.Revision, Resource: string(d),
 					Limit: *pick(d, z.Spec.Resources.CPU, z.Spec.Resources.Memory), TemplateLimit: d.quantity(initial[x.UID]),
 					ResizeUID: string(z.UID), ResizedAt: *x.FinishedAt, Settings: settingsOf(z),
+					Cache: pick(d, nil, memory.quantity(lifecycle.ResizedCache(z, &x))),
 				}
 			}
 		}
 	}
 }
 
-// inherited returns the settings that a reapplied size inherits. Approvals and aboveRed were granted only once.
+// inherited returns the settings that a reapplied size inherits. Approvals, risks and aboveRed were granted only once.
 func inherited(s *v1alpha1.InstanceResizeSpec) v1alpha1.InstanceResizeSpec {
 	target := v1alpha1.ResizeTarget{Cluster: s.Target.Cluster, Role: s.Target.Role}
-	return v1alpha1.InstanceResizeSpec{Target: target, Cache: s.Cache, Soak: s.Soak, Approval: s.Approval, Timeout: s.Timeout}
+	return v1alpha1.InstanceResizeSpec{
+		Target: target, Cache: s.Cache, Soak: s.Soak, Approval: s.Approval, Timeout: s.Timeout,
+	}
 }
 
 func settingsOf(z *v1alpha1.InstanceResize) string {

@@ -61,6 +61,8 @@ type memo struct {
 	generation int64
 	store      store
 	statusAt   time.Time
+	// scaled is true if the policy had autoscaling.
+	scaled bool
 	// growth has the obstacle of each goal that grows.
 	growth     map[string]*kube.Rejection
 	rejections map[string]rejection
@@ -92,10 +94,11 @@ type pass struct {
 
 // Configured reports whether a policy needs this reconciler.
 func Configured(p *v1alpha1.DatabasePolicy) bool {
-	return scales(p) || reapplies(p, memory)
+	return Scales(p) || reapplies(p, memory)
 }
 
-func scales(p *v1alpha1.DatabasePolicy) bool {
+// Scales reports whether a policy follows what its agents measure.
+func Scales(p *v1alpha1.DatabasePolicy) bool {
 	return p.Spec.Autoscale != nil || p.Spec.Volume != nil
 }
 
@@ -118,30 +121,57 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		r.memos.Delete(name)
 		return 0, errors.Join(append(errs, p.pruneAttempts(ctx, nil, nil), p.writeStatus(ctx, nil, nil))...)
 	}
-	if m := r.memoOf(name); m.uid == p.policy.UID && m.generation == p.policy.Generation {
-		p.before = m
+	last := r.memoOf(name)
+	if last.uid == p.policy.UID && last.generation == p.policy.Generation {
+		p.before = last
 	}
+	wasScaled := last.uid == p.policy.UID && last.scaled || len(p.policy.Status.Sizes) > 0
 	p.after = memo{
-		uid: p.policy.UID, generation: p.policy.Generation, statusAt: p.before.statusAt,
+		uid: p.policy.UID, generation: p.policy.Generation, statusAt: p.before.statusAt, scaled: Scales(p.policy),
 		growth: map[string]*kube.Rejection{}, rejections: map[string]rejection{}, claims: map[types.UID]claimCheck{},
 	}
 	sizes, withSizes := p.loadSizes(ctx), *p.policy
+	limits := p.podLimits(sizes.Pods)
+	if !Scales(p.policy) && len(sizes.Pods)+len(limits) == 0 {
+		again, err := p.idle(ctx, name, wasScaled)
+		return again, errors.Join(append(errs, err)...)
+	}
+
 	withSizes.Status.Sizes = sizes.Clusters
 	clusters, err := r.clustersOf(ctx, &withSizes, p.resizes)
 	if err != nil {
 		return 0, err
 	}
 	var rows map[*member]*v1alpha1.AutoscaleStatus
-	sizes.Clusters, sizes.Pods = nil, p.podLimits(sizes.Pods)
-	if scales(p.policy) {
+	var shown []v1alpha1.ClusterSize
+	if Scales(p.policy) {
 		rows, err = p.scaleAll(ctx, clusters)
-		sizes.Clusters = sizesOf(&withSizes, clusters)
+		shown = sizesOf(&withSizes, clusters)
 	}
+	if Scales(p.policy) || wasScaled { // otherwise they belong to an earlier policy, whose settings may return
+		sizes.Clusters = shown
+	}
+	sizes.Pods = limits
 	errs = append(errs, err, p.reapply(ctx, clusters, sizes.Pods))
 	p.saveSizes(ctx, sizes)
-	errs = append(errs, p.writeStatus(ctx, rows, sizes.Clusters))
+	errs = append(errs, p.writeStatus(ctx, rows, shown))
 	r.memos.Store(name, p.after)
 	return p.requeue, errors.Join(errs...)
+}
+
+// idle finishes the pass of a policy that has nothing to scale or reapply. Most policies are like that, so it reads no
+// pods, and returns only when the stored sizes are due to be read.
+func (p *pass) idle(ctx context.Context, name types.NamespacedName, wasScaled bool) (time.Duration, error) {
+	if wasScaled {
+		if err := p.forgetSizes(ctx, p.after); err != nil {
+			return 0, err
+		}
+		p.after.store.object = v1alpha1.DatabaseSize{}
+	}
+	p.memos.Store(name, p.after)
+	p.requeue = p.after.store.until.Sub(p.now())
+	err := errors.Join(p.pruneAttempts(ctx, nil, nil), p.writeStatus(ctx, nil, nil))
+	return p.requeue, err
 }
 
 // scaleAll starts the changes of limits and volumes that the clusters need, and returns the status of their members.

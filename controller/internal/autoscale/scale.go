@@ -263,6 +263,9 @@ func (c *cluster) newResize(g *goal, size int64, pods []string) *v1alpha1.Instan
 		z.Annotations[lifecycle.RestoreAnnotation] = "true"
 	}
 	z.Spec.Target = v1alpha1.ResizeTarget{Policy: p.Name, Cluster: c.name, Pods: pods}
+	if !g.grows() {
+		z.Spec.AcceptRisks = p.Spec.Autoscale.AcceptRisks
+	}
 	if g.dimension == cpu {
 		z.Spec.Resources.CPU = cpu.quantity(size)
 	} else {

@@ -20,6 +20,8 @@ const (
 	// storeInterval is how often a DatabaseSize is read. It is not watched, because the controller must work without its
 	// CRD: Helm installs none in an upgrade.
 	storeInterval = 5 * time.Minute
+	// idleStoreInterval is the longest interval for a policy without any size. Its interval doubles until then.
+	idleStoreInterval = time.Hour
 	// restoreTakes is how long after a policy its DatabaseSize may arrive from a backup. It is polled meanwhile.
 	restoreTakes = 10 * time.Minute
 )
@@ -34,7 +36,7 @@ type store struct {
 	until time.Time
 }
 
-// loadSizes returns the stored sizes. A cluster without one keeps that of status.sizes, where v0.6.0 stored them.
+// loadSizes returns the stored sizes. A cluster without one keeps that of status.sizes.
 func (p *pass) loadSizes(ctx context.Context) v1alpha1.DatabaseSizeSpec {
 	p.after.store = p.before.store
 	if !p.now().Before(p.before.store.until) {
@@ -60,7 +62,10 @@ func (p *pass) readStore(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	s := store{until: p.now().Add(storeInterval)}
-	if p.now().Sub(p.policy.CreationTimestamp.Time) < restoreTakes {
+	switch age := p.now().Sub(p.policy.CreationTimestamp.Time); {
+	case !Scales(p.policy) && len(p.resizes) == 0 && len(p.before.store.object.Spec.Pods) == 0:
+		s.until = p.now().Add(min(max(age, pollInterval), idleStoreInterval))
+	case age < restoreTakes:
 		s.until = p.now().Add(pollInterval)
 	}
 	if err := p.kube.Live.Get(ctx, client.ObjectKeyFromObject(p.policy), &s.object); client.IgnoreNotFound(err) != nil {

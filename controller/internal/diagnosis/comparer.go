@@ -29,6 +29,7 @@ const (
 // ComparedAgents have the summaries, and receive the comparisons.
 type ComparedAgents interface {
 	Status(node string) (fleet.Status, error)
+	History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error)
 	SetComparisons(ctx context.Context, node string, byInstance map[string]*agentpb.ShardComparison) error
 }
 
@@ -42,6 +43,8 @@ type Comparer struct {
 	layouts map[string]layout
 	// told has the nodes that got comparisons in the last round.
 	told []string
+	// handedOver has the recent switchovers whose new primary has the baseline of the previous one.
+	handedOver map[switchover]bool
 }
 
 // layout has the sharded databases of a namespace. Listing the pods would cost more than the comparison.
@@ -61,11 +64,22 @@ type placedCopy struct {
 // comparisons is by node and instance.
 type comparisons map[string]map[string]*agentpb.ShardComparison
 
+func (all comparisons) set(node, instance string, c *agentpb.ShardComparison) {
+	if all[node] == nil {
+		all[node] = map[string]*agentpb.ShardComparison{}
+	}
+	all[node][instance] = c
+}
+
 // Run compares until ctx ends.
 func (c *Comparer) Run(ctx context.Context) { wait.UntilWithContext(ctx, c.round, compareInterval) }
 
 func (c *Comparer) round(ctx context.Context) {
-	if err := c.updateLayouts(ctx); err != nil {
+	policies, err := c.Inventory.Policies(ctx, "", kube.NoCopy)
+	if err == nil {
+		err = c.updateLayouts(ctx, policies)
+	}
+	if err != nil {
 		c.Log.Warn("cannot list the shards to compare", "component", "shards", "err", err)
 		return
 	}
@@ -75,14 +89,14 @@ func (c *Comparer) round(ctx context.Context) {
 			c.compare(namespace, copies, found)
 		}
 	}
-	c.send(ctx, found)
+	handovers := c.addBaselines(ctx, policies, found)
+	failed := c.send(ctx, found)
+	for _, s := range handovers {
+		c.handedOver[s] = !failed[s.to.node]
+	}
 }
 
-func (c *Comparer) updateLayouts(ctx context.Context) error {
-	policies, err := c.Inventory.Policies(ctx, "", kube.NoCopy)
-	if err != nil {
-		return err
-	}
+func (c *Comparer) updateLayouts(ctx context.Context, policies []v1alpha1.DatabasePolicy) error {
 	byNamespace := map[string][]string{}
 	for i := range policies {
 		p := &policies[i]
@@ -156,11 +170,7 @@ func (c *Comparer) compare(namespace string, placed []placedCopy, found comparis
 		}
 	}
 	for i, comparison := range explain.CompareShards(copies) {
-		node := placed[i].node
-		if found[node] == nil {
-			found[node] = map[string]*agentpb.ShardComparison{}
-		}
-		found[node][ids[i]] = comparison
+		found.set(placed[i].node, ids[i], comparison)
 	}
 }
 
@@ -186,16 +196,22 @@ func (c *Comparer) instanceOf(namespace string, x placedCopy) *agentpb.Instance 
 	return nil
 }
 
-// send also withdraws the comparisons of the last round. If that fails, they expire.
-func (c *Comparer) send(ctx context.Context, found comparisons) {
+// send also withdraws the comparisons of the last round. If that fails, they expire. It returns the nodes that failed.
+func (c *Comparer) send(ctx context.Context, found comparisons) (failed map[string]bool) {
 	ctx, cancel := context.WithTimeout(ctx, compareInterval/2)
 	defer cancel()
 	current := slices.Collect(maps.Keys(found))
 	nodes := slices.Concat(current, slices.DeleteFunc(c.told, func(node string) bool { return found[node] != nil }))
-	kube.Parallelize(len(nodes), func(i int) {
-		if err := c.Agents.SetComparisons(ctx, nodes[i], found[nodes[i]]); err != nil {
+	errs := make([]error, len(nodes))
+	kube.Parallelize(len(nodes), func(i int) { errs[i] = c.Agents.SetComparisons(ctx, nodes[i], found[nodes[i]]) })
+	c.told = current
+
+	failed = map[string]bool{}
+	for i, err := range errs {
+		if err != nil {
+			failed[nodes[i]] = true
 			c.Log.Warn("cannot send the comparison of shards", "component", "shards", "node", nodes[i], "err", fleet.Text(err))
 		}
-	})
-	c.told = current
+	}
+	return failed
 }

@@ -51,8 +51,8 @@ func membersOf(all []inventory.Server, database string) []inventory.Server {
 	})
 }
 
-// summedDatabases returns the members of the selected databases that have several shards, a shard with an incident, or
-// too many members to list.
+// summedDatabases returns the members of the selected databases. Top omits those that have one shard, no incident of it,
+// and few enough members to list.
 func (p *period) summedDatabases(
 	all, selected []inventory.Server, spec v1alpha1.DiagnosticQuerySpec,
 ) map[string][]inventory.Server {
@@ -69,7 +69,7 @@ func (p *period) summedDatabases(
 	summed, sharded := map[string][]inventory.Server{}, comparedCopies(selected, nil)
 	for name, size := range sizes {
 		troubled := slices.ContainsFunc(p.shards, func(s storedShard) bool { return s.Database == name && s.incident() != nil })
-		if name != "" && (sharded[name] != nil || troubled || size > maxTopServers) {
+		if name != "" && (spec.Type == v1alpha1.QueryDiagnose || sharded[name] != nil || troubled || size > maxTopServers) {
 			summed[name] = membersOf(all, name)
 		}
 	}
@@ -106,6 +106,10 @@ func (s Service) addDatabases(
 		members := s.measure(ctx, summed[name], former, spec, p)
 		d := &query.Database{Name: name, Live: spec.At == nil}
 		d.From, d.To = measuredPeriod(members, p)
+		d.Widened = slices.ContainsFunc(members, func(m *measured) bool { return m.widened })
+		for _, m := range members {
+			m.addDowntime(d.From, d.To, p.outages)
+		}
 		addFindings(d, members, reply)
 		addMembers(d, members)
 		p.addShardStates(d)
@@ -163,15 +167,23 @@ func addMembers(d *query.Database, members []*measured) {
 	d.GatewayStatements, d.GatewaySeries = sumStatements(gateways), sumSeries(slices.Concat(gateways...), d.From, d.To)
 }
 
-// measuredPeriod omits the time before the first member's history starts.
+// measuredPeriod omits the time before the first member's history starts, and includes all that an agent has widened.
 func measuredPeriod(members []*measured, p period) (from, to time.Time) {
-	from = p.until.Add(-liveTopSeconds * time.Second)
+	from = slices.MaxFunc([]time.Time{p.until.Add(-liveTopSeconds * time.Second), p.since}, time.Time.Compare)
+	to = p.until
 	for _, m := range members {
 		for _, step := range m.steps {
-			if step.start.Before(from) {
-				from = step.start
+			start := step.start
+			if !m.widened && start.Before(p.since) {
+				start = p.since
+			}
+			if start.Before(from) {
+				from = start
+			}
+			if m.widened && step.end.After(to) {
+				to = step.end
 			}
 		}
 	}
-	return slices.MaxFunc([]time.Time{from, p.since}, time.Time.Compare), p.until
+	return from, to
 }

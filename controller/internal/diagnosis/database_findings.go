@@ -44,14 +44,19 @@ func addFindings(d *query.Database, members []*measured, reply *query.Reply) {
 			}
 		}
 	}
+	inFront := map[string]bool{"": true} // the comparison of layers is about gateways
 	for _, m := range members {
 		m.health = health[m.Name]
+		inFront[m.Name] = m.Gateway()
+	}
+	isCause := func(x query.MemberFinding) bool {
+		return !inFront[x.Member] || !explain.IsGatewaySymptom(x.Finding.Value.GetKind())
 	}
 	// A comparison says more about a member than its own findings do.
 	slices.SortStableFunc(d.Findings, func(a, b query.MemberFinding) int {
 		first := func(is func(*agentpb.Finding) bool) int { return trueFirst(is(a.Finding.Value), is(b.Finding.Value)) }
 		return cmp.Or(first(d.Counts), first(func(f *agentpb.Finding) bool { return f.GetKind() == policy.KindMemberDown }),
-			query.CompareHealth(health[a.Member], health[b.Member]), first(explain.ComparesShards))
+			trueFirst(isCause(a), isCause(b)), query.CompareHealth(health[a.Member], health[b.Member]), first(explain.ComparesShards))
 	})
 	d.Findings = d.Findings[:min(len(d.Findings), maxDatabaseFindings)]
 }
@@ -85,12 +90,15 @@ func (m *measured) findings(reply *query.Reply, live bool) (all []*agentpb.Findi
 		verdict = status.GetVerdict()
 	}
 	if live && !diagnosed {
-		all = slices.DeleteFunc(slices.Clone(status.GetFindings()), func(f *agentpb.Finding) bool { return f.Until != nil })
+		all = slices.DeleteFunc(slices.Clone(status.GetFindings()), func(f *agentpb.Finding) bool { return !f.Open() })
 		if m.State.Down {
 			all = append(all, &agentpb.Finding{
 				Kind: policy.KindMemberDown, Severity: agentpb.HealthCritical, Title: m.State.Reason, Since: timestamppb.New(m.State.Since),
 			})
 		}
+	}
+	if live {
+		verdict = m.Doubted(verdict)
 	}
 	switch {
 	case m.err != nil, live && m.State.Lost:

@@ -8,9 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/explain"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -39,6 +36,9 @@ type measured struct {
 	seconds float64
 	digests map[string]digestTotal
 	gaps    []query.Gap
+	// uptimes has all its steps, also those without statements. widened is as in an agent's reply.
+	uptimes []uptime
+	widened bool
 }
 
 // timedStep is a step in which statements were timed.
@@ -54,7 +54,7 @@ func (s Service) measure(
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	members := make([]*measured, len(servers))
-	kube.Parallelize(len(servers), func(i int) {
+	kube.ParallelizeUpTo(maxFetches, len(servers), func(i int) {
 		m := &measured{Server: servers[i], digests: map[string]digestTotal{}}
 		members[i] = m
 		m.err = s.addHistory(ctx, m, m.Server, spec, p)
@@ -83,13 +83,12 @@ func (s Service) addHistory(
 	r := diagnoseRequest(x, spec, p)
 	r.LoadOnly, r.AllDigests = true, true
 	reply, err := s.Agents.Diagnose(ctx, x.Pod.Spec.NodeName, r)
-	if err == nil && r.Digest != "" && !reply.GetDetail() { // an older agent has sent all statements
-		return status.Error(codes.Unimplemented, "no history of one statement")
-	}
+	m.widened = m.widened || reply.GetExplain().GetWidened()
 	var covered float64
 	for _, step := range reply.GetSteps() {
 		start, length := step.GetStart().AsTime(), step.GetLength().AsDuration()
 		covered += length.Seconds()
+		m.uptimes = append(m.uptimes, uptime{start, start.Add(length), x.Pod.Spec.NodeName, step.GetRestarts() > 0})
 		if !step.GetStatements() || length <= 0 {
 			continue
 		}
@@ -111,9 +110,6 @@ func activityOf(step *agentpb.HistoryStep) query.Activity {
 		CallsPerSecond: calls / seconds, MeanSeconds: step.GetMean().AsDuration().Seconds(),
 		ErrorsPerSecond: float64(step.GetErrors()) / seconds,
 		ErrorsUnknown:   calls > 0 && (u == nil || unread.HidesErrors(step.GetCalls())),
-	}
-	if a.MeanSeconds == 0 && calls > 0 { // from an older agent
-		a.MeanSeconds = explain.TimeSplitOf(step.GetTimeSplit()).Total().Seconds() / calls
 	}
 	return a
 }

@@ -39,7 +39,7 @@ func (agents) Status(string) (fleet.Status, error) {
 
 func (agents) Diagnose(_ context.Context, _ string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
 	return &agentpb.DiagnoseReply{Explain: &agentpb.ExplainReply{
-		Instance: r.Instance, To: r.Until, Findings: []*agentpb.Finding{{Next: "run mooringctl top"}},
+		Instance: r.Instance, To: r.Until, Findings: []*agentpb.Finding{{Next: "run kubectl mooring top"}},
 	}}, nil
 }
 

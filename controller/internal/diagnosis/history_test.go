@@ -71,11 +71,3 @@ func TestHistoryIsReadFromTheNodeThatHasIt(t *testing.T) {
 		require.Equal(t, c.want, names, name)
 	}
 }
-
-func TestAnOlderAgentHasNoStoredHistory(t *testing.T) {
-	for _, kind := range []v1alpha1.QueryType{v1alpha1.QueryIncidents, v1alpha1.QueryTop} {
-		reply, err := run(t, spec{Type: kind, Pod: "pg-0", At: new(metav1.Now())})
-		require.NoError(t, err)
-		require.Contains(t, reply.Instances[0].Error, "too old")
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -48,7 +49,6 @@ func (s Service) layers(
 			for _, m := range slices.Concat(l.GetGateways(), l.GetDataNodes()) {
 				shown[m.GetName()] = true
 			}
-			adviseKubectl(l.GetFindings())
 			out = append(out, query.Message[*agentpb.Layers]{Value: l})
 		}
 	}
@@ -85,7 +85,8 @@ func (s Service) members(ctx context.Context, servers []inventory.Server, p peri
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	members := make([]explain.Member, len(servers))
-	kube.Parallelize(len(servers), func(i int) {
+	var allowance kube.Allowance
+	kube.ParallelizeUpTo(maxFetches, len(servers), func(i int) {
 		x := servers[i]
 		members[i] = explain.Member{Name: x.Name, Database: x.Database, Shard: x.Shard}
 		if operators.Of(x.Pod).ConfigServers.Match(x.Pod.Labels) {
@@ -97,6 +98,9 @@ func (s Service) members(ctx context.Context, servers []inventory.Server, p peri
 				Instance: x.Instance.GetId(), Workload: true,
 				Since: timestamppb.New(p.since), Until: timestamppb.New(p.until),
 			})
+		}
+		if allowance.Take(proto.Size(members[i].History)) != nil {
+			members[i].History = nil
 		}
 	})
 	return members
@@ -116,10 +120,26 @@ func preferContinuous(reply *query.Reply, all []inventory.Server, live bool) {
 			own = reply.Instances[shown].Diagnosis.Value.GetExplain().GetFindings()
 		}
 		at := slices.IndexFunc(own, func(f *agentpb.Finding) bool { return explain.ComparesShards(f) && isProblem(f) })
-		obsolete := at >= 0 && (shown >= 0 || own[at].Until != nil) || live && matchesPeersNow(all[i], all)
+		obsolete := at >= 0 && (shown >= 0 || !own[at].Open()) || live && matchesPeersNow(all[i], all)
 		l.Value.Findings = slices.DeleteFunc(l.Value.Findings, func(f *agentpb.Finding) bool {
 			return f.GetKind() == explain.KindHotShard || f.GetKind() == explain.KindShard && obsolete
 		})
+	}
+}
+
+// retireComparisons removes the advice of the comparisons that have ended. One of a past period is made only now, and
+// with today's connections, so it is a notice: the verdict comes from what was found then.
+func retireComparisons(reply *query.Reply, live bool) {
+	for _, l := range reply.Layers {
+		for _, f := range l.Value.GetFindings() {
+			if !live {
+				f.Severity = explain.Notice.String()
+			}
+			if !live || !f.Open() {
+				f.Next = ""
+				f.Advice = nil
+			}
+		}
 	}
 }
 

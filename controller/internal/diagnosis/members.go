@@ -32,6 +32,7 @@ func (o outage) finding() *agentpb.Finding {
 	}
 	if o.Until != nil {
 		f.Until = timestamppb.New(o.Until.Time)
+		f.Next = ""
 	}
 	return f
 }
@@ -106,6 +107,9 @@ func (p *period) addStates(spec v1alpha1.DiagnosticQuerySpec, all, selected []in
 		in := &reply.Instances[i]
 		x := selected[slices.IndexFunc(selected, func(x inventory.Server) bool { return x.Name == in.Name })]
 		in.Node, in.State = x.Pod.Spec.NodeName, string(x.State.Is)
+		if page := in.Diagnosis.Value.GetExplain(); page != nil && spec.At == nil {
+			page.Verdict = x.Doubted(page.GetVerdict())
+		}
 		if in.Error != "" && x.State.Lost {
 			in.Error = x.State.Reason
 		}

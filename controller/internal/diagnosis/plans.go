@@ -6,8 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -38,10 +36,7 @@ func (s Service) plan(ctx context.Context, x inventory.Server, p period, digest 
 // planForPage turns an error into the reason, because the rest of a statement's page does not depend on its plan.
 func (s Service) planForPage(ctx context.Context, x inventory.Server, p period, digest string) *agentpb.QueryPlanReply {
 	reply, err := s.plan(ctx, x, p, digest, false)
-	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return &agentpb.QueryPlanReply{Unavailable: "the agent is too old to show plans: upgrade it"}
-	case err != nil:
+	if err != nil {
 		return &agentpb.QueryPlanReply{Unavailable: errorText(err)}
 	}
 	return reply
@@ -51,7 +46,7 @@ func (s Service) planForPage(ctx context.Context, x inventory.Server, p period, 
 func (s Service) comparePlans(ctx context.Context, all []inventory.Server, p period, reply *query.Reply) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
-	kube.Parallelize(len(reply.Instances), func(i int) {
+	kube.ParallelizeUpTo(maxFetches, len(reply.Instances), func(i int) {
 		in := &reply.Instances[i]
 		isSlow := func(f *agentpb.Finding) bool {
 			return f.GetKind() == explain.KindShard && f.GetUntil() == nil && agentpb.IsStatement(f.GetDigest())

@@ -35,7 +35,9 @@ type recordSearch struct {
 type found struct {
 	records []query.Record
 	groups  map[string]*agentpb.RecordGroup
-	matched uint64
+	// groupBytes is the size of groups.
+	groupBytes int
+	matched    uint64
 	// replies and errs follow the servers. The replies have no records or groups.
 	replies []*agentpb.SearchRecordsReply
 	errs    []error
@@ -82,6 +84,9 @@ func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.Di
 	} else if wanted.Before != nil && wanted.Before.Time.Before(until) {
 		until = wanted.Before.Time
 	}
+	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	defer cancel()
+
 	x := recordSearch{s.Agents, p, indexClients(pods)}
 	result := x.search(ctx, selected, between(r, since, until))
 	reply := result.reply(selected, r)
@@ -110,6 +115,16 @@ func between(r *agentpb.SearchRecordsRequest, since, until time.Time) *agentpb.S
 	return r
 }
 
+// concurrentSearches limits the replies in transit by the size that they can have.
+func concurrentSearches(r *agentpb.SearchRecordsRequest) int {
+	const inTransit, maxReply, maxRecord = 48 << 20, 3 << 20, 8 << 10
+	size := min(maxReply, (1+int(r.GetLimit()))*maxRecord)
+	if len(r.GetGroupBy()) > 0 {
+		size = maxReply
+	}
+	return min(maxFetches, inTransit/size)
+}
+
 // search merges each reply as it arrives, so that a large database needs no more memory than a small one.
 func (x recordSearch) search(ctx context.Context, servers []inventory.Server, r *agentpb.SearchRecordsRequest) *found {
 	f := &found{
@@ -124,7 +139,7 @@ func (x recordSearch) search(ctx context.Context, servers []inventory.Server, r 
 	var mu sync.Mutex
 	// cuts has the last record of each reply that lacks further matches.
 	var cuts []query.Record
-	kube.Parallelize(len(servers), func(i int) {
+	kube.ParallelizeUpTo(concurrentSearches(r), len(servers), func(i int) {
 		reply, err := x.ask(ctx, servers[i], r)
 		if f.replies[i], f.errs[i] = reply, err; err != nil {
 			return
@@ -173,16 +188,19 @@ func (x recordSearch) recordOf(server inventory.Server, rec *agentpb.Record) que
 	return r
 }
 
+func keyOf(keys []string) string { return fmt.Sprintf("%q", keys) }
+
 func (f *found) addGroup(g *agentpb.RecordGroup) {
-	// maxGroups limits the memory for keys that differ between members.
-	const maxGroups = 10 * v1alpha1.MaxRecords
-	key := fmt.Sprintf("%q", g.GetKeys())
-	if f.groups[key] == nil && len(f.groups) >= maxGroups {
-		g.Keys, g.Text, key = nil, "", fmt.Sprintf("%q", []string{})
+	// These limit the memory for keys that differ between members.
+	const maxGroups, maxGroupBytes = 10 * v1alpha1.MaxRecords, 8 << 20
+	key := keyOf(g.GetKeys())
+	if f.groups[key] == nil && (len(f.groups) >= maxGroups || f.groupBytes >= maxGroupBytes) {
+		g.Keys, g.Text, key = nil, "", keyOf(nil)
 	}
 	sum := f.groups[key]
 	if sum == nil {
 		f.groups[key] = g
+		f.groupBytes += len(key) + proto.Size(g)
 		return
 	}
 	sum.Count += g.GetCount()
@@ -210,6 +228,7 @@ func (f *found) reply(servers []inventory.Server, r *agentpb.SearchRecordsReques
 		reply.Groups = append(reply.Groups, query.Message[*agentpb.RecordGroup]{Value: g})
 	}
 	reply.MoreGroups = len(groups) - len(reply.Groups)
+	reply.Ungrouped = f.groups[keyOf(nil)].GetCount()
 	for i, server := range servers {
 		m := query.SearchedMember{Name: server.Name, Notes: f.replies[i].GetNotes()}
 		if f.errs[i] != nil {
@@ -217,6 +236,7 @@ func (f *found) reply(servers []inventory.Server, r *agentpb.SearchRecordsReques
 		}
 		for _, g := range f.replies[i].GetGaps() {
 			m.Gaps = append(m.Gaps, query.Message[*agentpb.RecordGap]{Value: g})
+			m.Incomplete = m.Incomplete || g.Affects(r.GetFilter())
 		}
 		reply.Members = append(reply.Members, m)
 	}

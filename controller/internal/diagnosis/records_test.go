@@ -182,3 +182,28 @@ func TestAReplyThatIsCutBySizeLeavesNoHole(t *testing.T) {
 	reply := s.search(t, "", v1alpha1.RecordSearch{})
 	require.Equal(t, "3 records match, of which 1 are shown", reply.Count())
 }
+
+func TestAGapMakesAnAnswerIncompleteIfItCanMatch(t *testing.T) {
+	s := new(stores) // each member has dropped slow records
+	require.Regexp(t, "may lack matching records of gate, pg-0, pg-1, pg-2", s.search(t, "", v1alpha1.RecordSearch{}).Failures())
+	require.Empty(t, s.search(t, "", v1alpha1.RecordSearch{Kinds: []string{"drop", "privilege"}}).Failures())
+
+	for _, g := range []*agentpb.RecordGap{{Reason: agentpb.GapUnsearched}, {Kind: "drop", Reason: agentpb.GapDamaged}} {
+		require.True(t, g.Affects(&agentpb.RecordFilter{Kinds: []string{"drop"}}), g)
+	}
+	for _, g := range []*agentpb.RecordGap{{Reason: agentpb.GapUnmonitored}, {Kind: agentpb.CategoryTemporary, Reason: agentpb.GapSize}} {
+		require.False(t, g.Affects(&agentpb.RecordFilter{Kinds: []string{"drop"}}), g)
+	}
+}
+
+func TestGroupsBeyondTheLimitMakeAnAnswerIncomplete(t *testing.T) {
+	f := &found{groups: map[string]*agentpb.RecordGroup{}}
+	for i := range 5000 {
+		f.addGroup(&agentpb.RecordGroup{Keys: []string{fmt.Sprint(i, strings.Repeat("x", 4000))}, Count: 1})
+	}
+	require.Less(t, len(f.groups), 1100)
+
+	reply := f.reply(nil, &agentpb.SearchRecordsRequest{Limit: 1})
+	require.EqualValues(t, 5000-len(f.groups)+1, reply.Ungrouped)
+	require.Regexp(t, "too many groups", reply.Failures())
+}

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -26,6 +27,13 @@ import (
 
 // These limit the memory for one reply. Counters are much larger than findings.
 const maxServers, maxTopServers = 512, 64
+
+const (
+	// maxFetches limits the requests to agents that one query has in progress.
+	maxFetches = 64
+	// queryTime is less than a client waits for a query.
+	queryTime = 25 * time.Second
+)
 
 // ErrNoInstance means that a query selects nothing.
 var ErrNoInstance = errors.New("no database instance is known")
@@ -103,6 +111,7 @@ func (s Service) query(ctx context.Context, namespace string, spec v1alpha1.Diag
 		selected = slices.DeleteFunc(selected, func(x inventory.Server) bool { return slices.Contains(former, x) })
 		reply.Layers = s.layers(ctx, all, selected, p)
 		preferContinuous(reply, all, spec.At == nil)
+		retireComparisons(reply, spec.At == nil)
 	}
 	return reply, s.addDatabases(ctx, namespace, spec, summed, former, reply)
 }
@@ -112,7 +121,22 @@ func (s Service) fetchAll(
 	ctx context.Context, servers []inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period,
 ) (all []query.Instance) {
 	results, errs := make([]query.Instance, len(servers)), make([]error, len(servers))
-	kube.Parallelize(len(servers), func(i int) { errs[i] = s.fetch(ctx, servers[i], spec, p, &results[i]) })
+	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	defer cancel()
+
+	var allowance kube.Allowance
+	kube.ParallelizeUpTo(maxFetches, len(servers), func(i int) {
+		var in query.Instance
+		errs[i] = s.fetch(ctx, servers[i], spec, p, &in)
+
+		size := proto.Size(in.Diagnosis.Value) + proto.Size(in.Sessions.Value) + proto.Size(in.Plan.Value)
+		if err := allowance.Take(size); err != nil {
+			errs[i] = err
+			return
+		}
+		results[i] = in
+	})
+
 	answeredBy := map[string]string{}
 	for i, x := range servers {
 		if errs[i] == nil {
@@ -225,22 +249,15 @@ func diagnoseRequest(x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p pe
 // diagnose sends a request. If brief is true, it removes what would be most of a reply about many instances.
 func (s Service) diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest, brief bool) (*agentpb.DiagnoseReply, error) {
 	reply, err := s.Agents.Diagnose(ctx, node, r)
-	// An older agent rejects a long window, and ignores the fields that it does not know.
-	ignored := r.Incidents && reply.GetIncidents() == nil || r.Counters && r.Until != nil && reply.GetCountersBefore() == nil ||
-		r.Digest != "" && !reply.GetDetail()
-	if status.Code(err) == codes.InvalidArgument || err == nil && ignored {
-		err = status.Error(codes.Unimplemented, "no stored history")
-	}
 	if err != nil {
 		return nil, err
 	}
 	if brief {
 		reply.Steps = nil
 	}
-	advisePage(reply.GetExplain())
 	for _, in := range reply.GetIncidents().GetItems() {
 		in.Finding = cmp.Or(in.Finding, &agentpb.Finding{})
-		if adviseKubectl([]*agentpb.Finding{in.Finding}); brief {
+		if brief {
 			in.Finding.Evidence = nil
 		}
 		if chain := in.GetBlocking().GetChain(); brief && len(chain) > 1 {
@@ -258,8 +275,6 @@ func errorText(err error) string {
 	switch code := status.Code(err); {
 	case errors.As(err, &unsent):
 		return unsent.Error()
-	case code == codes.Unimplemented:
-		return "the agent is too old for this command: upgrade it"
 	case code == codes.InvalidArgument: // the agent's message is meant for the node's administrator
 		return "the agent finds no database server in the pod now"
 	case code == codes.DeadlineExceeded:

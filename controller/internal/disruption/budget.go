@@ -21,12 +21,12 @@ import (
 // is lost if it is a target, unready, unresponsive, out of sync, affected by another fault, recently killed,
 // or missing.
 //
-// Unless the policy sets maxAffected, the check is repeated with the pods grouped by their operator's
-// labels, in case the policy's clusterLabel is missing or incorrect.
+// The check is repeated with the pods grouped by their operator's labels, in case the policy's clusterLabel is missing
+// or incorrect. The policy's maxAffected does not apply to those groups.
 func (ch *Checker) checkBudget(p *Claim, others []v1alpha1.ChaosExperiment) *kube.Rejection {
 	faulted := ch.active.faulted(p, others)
 	groupings := []func(inventory.Member) string{func(m inventory.Member) string { return m.Cluster }}
-	if p.Policy.Spec.Chaos.MaxAffected == nil {
+	if p.countsByOperator() {
 		groupings = append(groupings, func(m inventory.Member) string { return m.OperatorCluster })
 	}
 	for i, clusterOf := range groupings {
@@ -50,7 +50,7 @@ func (ch *Checker) checkBudget(p *Claim, others []v1alpha1.ChaosExperiment) *kub
 					missing = append(missing, p.missing(m.Cluster, others)...)
 				}
 			}
-			if no := p.checkCluster(name, cluster, faulted, missing); no != nil {
+			if no := p.checkCluster(name, cluster, faulted, missing, i > 0); no != nil {
 				return no
 			}
 		}
@@ -58,13 +58,32 @@ func (ch *Checker) checkBudget(p *Claim, others []v1alpha1.ChaosExperiment) *kub
 	return nil
 }
 
-func (p *Claim) checkCluster(name string, cluster []inventory.Member, faulted map[types.UID]bool, missing []string) *kube.Rejection {
-	rules, err := quorumRules(p.Policy, cluster, len(cluster)+len(missing))
+// keepsQuorum reports whether the rules for majorities apply. With maxAffected, a fault that only slows members down
+// is limited by that count alone.
+func (p *Claim) keepsQuorum() bool {
+	limits := &p.Policy.Spec.Chaos
+	return !limits.AllowQuorumLoss && (limits.MaxAffected == nil || p.removes)
+}
+
+func (p *Claim) countsByOperator() bool {
+	return p.Policy.Spec.Chaos.MaxAffected == nil || p.keepsQuorum()
+}
+
+func (p *Claim) checkCluster(
+	name string, cluster []inventory.Member, faulted map[types.UID]bool, missing []string, byOperator bool,
+) *kube.Rejection {
+	rules, err := countRules(p.Policy, cluster, len(cluster)+len(missing))
 	if err != nil {
 		return kube.Reject("InvalidPolicy", "policy %q has an invalid spec.chaos.maxAffected: %s", p.Policy.Name, err)
 	}
 	if perShard := shardRules(p.Policy, cluster); perShard != nil && len(missing) == 0 {
 		rules = perShard
+	}
+	if p.Policy.Spec.Chaos.MaxAffected != nil && p.keepsQuorum() {
+		if byOperator {
+			rules = nil
+		}
+		rules = append(rules, majorityRules(p.Policy, cluster)...)
 	}
 	var all []*kube.Rejection
 	for _, rule := range rules {
@@ -187,8 +206,11 @@ func (p *Claim) hitAllOn(node string, hit map[types.UID]bool) {
 	}
 }
 
-// override ends the description of a default rule.
-const override = "; spec.chaos.maxAffected overrides this"
+// These end the description of a rule.
+const (
+	override       = "; spec.chaos.maxAffected overrides this"
+	overrideQuorum = "; spec.chaos.allowQuorumLoss overrides this"
+)
 
 // quorumRule limits how many failure domains of a database cluster may be affected at a time.
 type quorumRule struct {
@@ -213,17 +235,36 @@ func lessThanHalf(n int) int { return (n - 1) / 2 }
 // oneAtATime allows one of n failure domains to be affected, provided that a majority remains.
 func oneAtATime(n int) int { return min(1, lessThanHalf(n)) }
 
-// quorumRules returns the rules for a database cluster of n instances. All of them must hold.
-func quorumRules(p *v1alpha1.DatabasePolicy, cluster []inventory.Member, n int) ([]quorumRule, error) {
+// countRules returns maxAffected or the default rules for a database cluster of n instances. All of them must hold.
+func countRules(p *v1alpha1.DatabasePolicy, cluster []inventory.Member, n int) ([]quorumRule, error) {
 	if most := p.Spec.Chaos.MaxAffected; most != nil {
 		limit, err := inventory.ScaledCount(most, n, 0)
 		return []quorumRule{{"instances", "maxAffected " + most.String(), eachPod, func(int) int { return limit }, false}}, err
 	}
 	if state.Engine(p.Spec.Engine).Gateway() {
-		return []quorumRule{{"gateways", "half", eachPod, func(n int) int { return n / 2 }, false}}, nil // they need no majority
+		return []quorumRule{{"gateways", "half" + override, eachPod, func(n int) int { return n / 2 }, false}}, nil // they need no majority
 	}
-	topology := operators.TopologyOf(state.Engine(p.Spec.Engine))
-	primaries, zoned, traits := 0, false, state.Engine(p.Spec.Engine).Traits()
+	traits := state.Engine(p.Spec.Engine).Traits()
+	topology, zoned := layoutOf(p, cluster)
+	if zoned {
+		return []quorumRule{{"zones", "one zone, and less than half" + override, eachZone, oneAtATime, true}}, nil
+	}
+	rules := []quorumRule{{"instances", "less than half" + override, eachPod, lessThanHalf, false}}
+	if topology != "" {
+		why := fmt.Sprintf("the default for a %s cluster%s", topology, override)
+		if traits.Coordinator {
+			why = "one, and less than half, because the database needs their majority" + override
+		}
+		rules = append([]quorumRule{{"instances", why, eachPod, oneAtATime, traits.Sharded || traits.Coordinator}}, rules...)
+	}
+	return rules, nil
+}
+
+// layoutOf returns the topology of a database cluster, which is "" for one primary with replicas, and whether its
+// operator divides it into zones.
+func layoutOf(p *v1alpha1.DatabasePolicy, cluster []inventory.Member) (topology operators.Topology, zoned bool) {
+	topology = operators.TopologyOf(state.Engine(p.Spec.Engine))
+	primaries := 0
 	for _, m := range cluster {
 		op := operators.Of(m.Pod)
 		topology = cmp.Or(topology, op.Topology)
@@ -235,16 +276,5 @@ func quorumRules(p *v1alpha1.DatabasePolicy, cluster []inventory.Member, n int) 
 			topology = cmp.Or(topology, operators.MultiPrimary)
 		}
 	}
-	if zoned {
-		return []quorumRule{{"zones", "one zone, and less than half" + override, eachZone, oneAtATime, true}}, nil
-	}
-	rules := []quorumRule{{"instances", "less than half", eachPod, lessThanHalf, false}}
-	if topology != "" {
-		why := fmt.Sprintf("the default for a %s cluster%s", topology, override)
-		if traits.Coordinator {
-			why = "one, and less than half, because the database needs their majority" + override
-		}
-		rules = append([]quorumRule{{"instances", why, eachPod, oneAtATime, traits.Sharded || traits.Coordinator}}, rules...)
-	}
-	return rules, nil
+	return topology, zoned
 }

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
@@ -31,13 +31,15 @@ const (
 	reasonTooManyAffected = "TooManyAffected"
 )
 
-// CheckClusters rejects a claim while other experiments run in or wait for its database clusters, or if a cluster
-// would lose too many members. It reads experiments, and the pods on the node of a node fault, through reader.
+// CheckClusters rejects a claim while other experiments run in or wait for its database clusters, if a cluster
+// would lose too many members, or if a need of the fault is not met.
+// It reads experiments, and the pods on the node of a node fault, through reader.
 func (ch *Checker) CheckClusters(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *Claim) (no *kube.Rejection, err error) {
 	others, err := ch.active.liveExperiments(ctx, reader, e)
 	if err != nil {
 		return nil, err
 	}
+	p.removes = faults.Removes(&e.Spec.Fault)
 	if lifecycle.NodeFault(&e.Spec.Fault) {
 		if p.Colocated, no, err = ch.checkNode(ctx, reader, e, p, others); no != nil || err != nil {
 			return no, err
@@ -46,19 +48,20 @@ func (ch *Checker) CheckClusters(ctx context.Context, reader client.Reader, e *v
 	if no, err = ch.checkUnoccupied(ctx, e, p, others); no != nil || err != nil {
 		return no, err
 	}
-	if no, err = ch.checkAvailability(ctx, reader, p, others); err != nil {
+	if no, err = ch.checkAvailability(ctx, reader, e, p, others); err != nil {
 		return nil, err
 	}
 	if site := e.Spec.Target.Site; site != nil && no != nil && no.Reason == reasonTooManyAffected && !no.Busy {
-		no.Message += fmt.Sprintf("; a site drill affects every instance in %s: to allow it, raise spec.chaos.maxAffected in policy %q",
+		no.Message += fmt.Sprintf("; a site drill affects every instance in %s: to allow it, raise spec.chaos.maxAffected in policy %q, "+
+			"and set spec.chaos.allowQuorumLoss if the site has the majority",
 			site, p.Policy.Name)
 	}
 	return no, nil
 }
 
-// checkAvailability checks the budget with all the evidence that there is, and says what remains assumed.
+// checkAvailability checks the budget with all the evidence that there is, and then what else the fault needs.
 func (ch *Checker) checkAvailability(
-	ctx context.Context, reader client.Reader, p *Claim, others []v1alpha1.ChaosExperiment,
+	ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *Claim, others []v1alpha1.ChaosExperiment,
 ) (*kube.Rejection, error) {
 	if err := ch.addRecoveries(ctx, reader, p); err != nil {
 		return nil, err
@@ -66,8 +69,11 @@ func (ch *Checker) checkAvailability(
 	if no := ch.checkBudget(p, others); no != nil {
 		return no, nil
 	}
-	p.remarkAssumed()
-	return ch.checkCoordinators(ctx, p, others)
+	no, err := ch.checkCoordinators(ctx, p, others)
+	if no != nil || err != nil {
+		return no, err
+	}
+	return ch.checkNeeds(ctx, e, p, others)
 }
 
 // checkNode applies the policies and budgets of all instances on the node of a node fault, in any namespace. Only one
@@ -115,9 +121,8 @@ func (ch *Checker) checkNode(
 			return nil, nil, err
 		}
 		policy, no := inventory.PolicyOf(policies, pod), (*kube.Rejection)(nil)
-		implied := policy == nil
-		if implied {
-			policy, no = ch.undeclared(own, policies, pod)
+		if policy == nil {
+			no = ch.checkUndeclared(policies, pod)
 		} else {
 			no, err = ch.checkNodeAllowed(ctx, &c, e, policy, pod)
 		}
@@ -130,7 +135,7 @@ func (ch *Checker) checkNode(
 		name := types.NamespacedName{Namespace: policy.Namespace, Name: policy.Name}
 		p := plans[name]
 		if p == nil {
-			p = &Claim{Policy: policy, implied: implied}
+			p = &Claim{Policy: policy, removes: true}
 			if p.Members, err = inventory.ListMembers(ctx, reader, policy, func(pod *corev1.Pod) bool { return pod.Status.Phase != corev1.PodSucceeded }); err != nil {
 				return nil, nil, err
 			}
@@ -145,6 +150,13 @@ func (ch *Checker) checkNode(
 		}
 		p.Selected = append(p.Selected, m)
 	}
+	if no := ch.checkOutsidePods(node); no != nil {
+		return nil, no, nil
+	}
+	no, err := ch.checkRequester(ctx, e, all)
+	if no != nil || err != nil {
+		return nil, no, err
+	}
 	for _, p := range all {
 		there, err := ch.active.liveExperiments(ctx, reader, &v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: p.Policy.Namespace, UID: e.UID}})
 		if err != nil {
@@ -153,7 +165,7 @@ func (ch *Checker) checkNode(
 		if no, err := ch.checkUnoccupied(ctx, e, p, there); no != nil || err != nil {
 			return nil, no, err
 		}
-		no, err := ch.checkAvailability(ctx, reader, p, there)
+		no, err := ch.checkAvailability(ctx, reader, e, p, there)
 		if no != nil {
 			no.Message = fmt.Sprintf("the fault affects every instance on node %q: %s", node, no.Message)
 		}
@@ -165,64 +177,6 @@ func (ch *Checker) checkNode(
 		}
 	}
 	return all, nil, nil
-}
-
-// checkNodeAllowed checks that a policy with a pod on the node of a node fault allows it.
-func (ch *Checker) checkNodeAllowed(
-	ctx context.Context, c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, policy *v1alpha1.DatabasePolicy, pod *corev1.Pod,
-) (*kube.Rejection, error) {
-	if !policy.Spec.Chaos.Allow || !policy.Spec.Chaos.AllowNode {
-		return kube.Reject("NotAllowed", "policy %q, whose pod %q also runs on node %q, does not allow node faults: "+
-			"set spec.chaos.allowNode in that policy", policy.Namespace+"/"+policy.Name, pod.Name, pod.Spec.NodeName), nil
-	}
-	if policy.Spec.Chaos.FourEyes {
-		if no, err := ch.checkFourEyesShared(ctx, e, policy); no != nil || err != nil {
-			return no, err
-		}
-	}
-	return CheckAllowed(c, e, policy)
-}
-
-// undeclared returns the policy by which a node fault counts a pod that has none. It is nil if the pod does not count.
-func (ch *Checker) undeclared(
-	own *Claim, policies []v1alpha1.DatabasePolicy, pod *corev1.Pod,
-) (*v1alpha1.DatabasePolicy, *kube.Rejection) {
-	name, node := pod.Namespace+"/"+pod.Name, pod.Spec.NodeName
-	if slices.ContainsFunc(policies, func(p v1alpha1.DatabasePolicy) bool { return inventory.Matches(&p, pod) }) {
-		return nil, kube.Reject("Conflict", "pod %q also runs on node %q and matches several policies, so it is unclear "+
-			"whether node faults are allowed: make the policies' selectors distinct", name, node)
-	}
-	if kube.PodTerminated(pod) {
-		return nil, nil
-	}
-	if implied := inventory.ImpliedPolicy(pod); implied != nil {
-		return implied, nil
-	}
-	found, _ := ch.inventory.InstancesIn(pod) // without its agent, the fault is rejected anyway
-	for _, in := range found {
-		switch traits := state.Engine(in.GetEngine()).Traits(); {
-		case traits.Coordinator:
-			return nil, kube.Reject("NotAllowed", "pod %q also runs on node %q, and its database needs a majority of its %s "+
-				"servers: declare them in a policy, so that they can be counted", name, node, in.GetEngine())
-		case !traits.Stateless:
-			own.warn("a database without a policy also runs on node %q, and its availability was not checked", node)
-		}
-	}
-	return nil, nil
-}
-
-// checkFourEyesShared rejects a node fault that needs no second user under its own policy, although it also affects
-// a policy that requires one.
-func (ch *Checker) checkFourEyesShared(
-	ctx context.Context, e *v1alpha1.ChaosExperiment, affected *v1alpha1.DatabasePolicy,
-) (*kube.Rejection, error) {
-	var own v1alpha1.DatabasePolicy
-	_, err := ch.kube.Fetch(ctx, "policy", types.NamespacedName{Namespace: e.Namespace, Name: e.Spec.Target.Policy}, &own)
-	if err != nil || own.Spec.Chaos.FourEyes {
-		return nil, err
-	}
-	return kube.Reject("NotAllowed", "policy %q has a pod on the same node and requires approval by a second user: "+
-		"set spec.chaos.fourEyes in policy %q too", affected.Namespace+"/"+affected.Name, e.Spec.Target.Policy), nil
 }
 
 // checkUnoccupied rejects a claim if another experiment is running in one of its database clusters or is

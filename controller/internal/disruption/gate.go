@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -25,11 +26,13 @@ type Claim struct {
 	Members, Selected []inventory.Member
 	// Colocated has a claim for each policy with instances on the node of a node fault. CheckClusters sets it.
 	Colocated []*Claim
-	// Remarks say what the checks have assumed, and warn about what they have allowed.
+	// Remarks name the risks that the checks have allowed.
 	Remarks []string
 
-	// implied is true if Policy is an inventory.ImpliedPolicy.
-	implied bool
+	// removes is true if the fault can take its targets out of their shards; see faults.Removes.
+	removes bool
+	// storesErr is why the health of TiKV's stores is unknown, or nil.
+	storesErr error
 	// tolerated names the pods that do not count as lost yet, because they may be only briefly unavailable.
 	tolerated map[string]bool
 }
@@ -47,19 +50,24 @@ type Agents interface {
 	Status(node string) (fleet.Status, error)
 }
 
+// Requesters finds the user who is responsible for an experiment; see requester.Registry.
+type Requesters interface {
+	Responsible(context.Context, client.Object) (authenticationv1.UserInfo, error)
+}
+
 // Checker evaluates the rules without reserving anything. It is safe for concurrent use.
 type Checker struct {
 	// RequireVerified rejects what is harmful and unverified, instead of warning. Set it before the first check.
 	RequireVerified bool
 
-	stores    storeCache
-	kube      *kube.Client
-	agents    Agents
-	inventory *inventory.Inventory
-	term      *leader.Term
-	active    *tracker
-	nodes     *nodeReader
-	now       func() time.Time
+	stores     storeCache
+	kube       *kube.Client
+	agents     Agents
+	inventory  *inventory.Inventory
+	term       *leader.Term
+	active     *tracker
+	requesters Requesters
+	now        func() time.Time
 }
 
 // Gate admits disruptive work, one claim at a time. Its callbacks run under the admission lock and must not call an
@@ -73,10 +81,12 @@ type Gate struct {
 }
 
 // NewGate returns a Gate that has admitted nothing.
-func NewGate(c *kube.Client, agents Agents, inv *inventory.Inventory, term *leader.Term, now func() time.Time) *Gate {
+func NewGate(
+	c *kube.Client, agents Agents, inv *inventory.Inventory, term *leader.Term, requesters Requesters, now func() time.Time,
+) *Gate {
 	active := &tracker{kube: c, agents: agents, now: now, started: map[types.UID]time.Time{}}
 	return &Gate{Checker: &Checker{
-		kube: c, agents: agents, inventory: inv, term: term, active: active, nodes: &nodeReader{kube: c}, now: now,
+		kube: c, agents: agents, inventory: inv, term: term, active: active, requesters: requesters, now: now,
 		stores: storeCache{answers: map[types.NamespacedName]storeAnswer{}},
 	}}
 }

@@ -80,7 +80,11 @@ func (ch *Checker) ResizeBlocker(ctx context.Context, reader client.Reader, z *v
 	if err := ch.addRecoveries(ctx, reader, claim); err != nil {
 		return "", err
 	}
-	return waiting(x, ch.unhealthyMember(&p, claim.Members, own.Pod.UID)), nil
+	if who := ch.unhealthyMember(&p, claim.Members, own.Pod.UID); who != "" {
+		return waiting(x, who), nil
+	}
+	who, err = ch.maintenanceBlocker(ctx, z, &Claim{Policy: &p, Members: all, Selected: claim.Selected})
+	return waiting(x, who), err
 }
 
 // triesOwner reports whether a target is the first to show how its operator reacts.
@@ -106,7 +110,7 @@ func configBlocker(ctx context.Context, reader client.Reader, z *v1alpha1.Instan
 		return "", err
 	case c.Resize.Suspend:
 		return ResizesSuspended, nil
-	case c.Resize.MaxActive == nil || lifecycle.ResizeInProgress(z) || lifecycle.AutomaticGrowth(z):
+	case c.Resize.MaxActive == nil || lifecycle.ResizeInProgress(z) || lifecycle.UnattendedGrowth(z):
 		return "", nil
 	}
 	var all v1alpha1.InstanceResizeList

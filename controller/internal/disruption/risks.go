@@ -3,17 +3,13 @@ package disruption
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/agent/operators"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/controller/faults"
-	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -39,64 +35,36 @@ func (ch *Checker) CheckRisks(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 		}
 	}
 	for _, risk := range risks {
-		switch err := risk.Check(ch.RequireVerified); {
-		case err != nil && risk.Known:
-			return kube.Reject(reasonDamage, "%s", err), nil
-		case err != nil:
-			return kube.Reject(reasonUnverified, "%s", err), nil
-		case risk.Reason != "":
-			p.warn("%s", risk.Reason)
+		if no := ch.judge(p, risk); no != nil {
+			return no, nil
 		}
 	}
 	return nil, nil
 }
 
+// judge rejects a risk that needs acceptance. If an administrator has turned verification off, an unverified one only
+// adds a warning to the claim.
+func (ch *Checker) judge(p *Claim, risk chaos.Risk) *kube.Rejection {
+	switch err := risk.Check(ch.RequireVerified); {
+	case err != nil && risk.Known:
+		return kube.Reject(reasonDamage, "%s", err)
+	case err != nil:
+		return kube.Reject(reasonUnverified, "%s", err)
+	case risk.Reason != "":
+		p.warn("%s", risk.Reason)
+	}
+	return nil
+}
+
 func (ch *Checker) deletionRisk(ctx context.Context, cached *corev1.Pod) (chaos.Risk, error) {
-	effect, op, owner := operators.OnDelete(cached)
-	if effect == operators.DeleteLosesData { // the exceptions depend on fields that the cache omits
-		var pod corev1.Pod
-		if err := ch.kube.Live.Get(ctx, client.ObjectKeyFromObject(cached), &pod); err != nil {
-			return chaos.Risk{}, fmt.Errorf("read pod %q: %w", cached.Name, err)
-		}
-		effect, op, owner = operators.OnDelete(&pod)
+	if risk := faults.DeletionRisk(cached); !risk.Known {
+		return risk, nil
 	}
-	switch effect {
-	case operators.DeleteLosesData:
-		return chaos.Risk{Known: true, Reason: fmt.Sprintf(
-			"%s would replace the server in pod %q with an empty one, and delete its volumes (%s)",
-			op.Name, cached.Name, strings.ToLower(op.DeleteExceptions[:1])+strings.TrimSuffix(op.DeleteExceptions[1:], "."))}, nil
-	case operators.DeleteUnverified:
-		return chaos.Risk{Reason: fmt.Sprintf("it is not verified that %s %q recreates pod %q with its data",
-			owner.Kind, owner.Name, cached.Name)}, nil
+	var pod corev1.Pod // the exceptions depend on fields that the cache omits
+	if err := ch.kube.Live.Get(ctx, client.ObjectKeyFromObject(cached), &pod); err != nil {
+		return chaos.Risk{}, fmt.Errorf("read pod %q: %w", cached.Name, err)
 	}
-	return chaos.Risk{}, nil
-}
-
-// remarkAssumed names the members on which a claim relies without evidence.
-func (p *Claim) remarkAssumed() {
-	engine := state.Engine(p.Policy.Spec.Engine)
-	var assumed []string
-	for _, m := range p.Members {
-		relied := slices.ContainsFunc(p.Selected, m.MayShareShard) || engine.Description().PrimariesVote && isPrimary(m)
-		if m.Copy == v1alpha1.CopyAssumed && relied && !p.targets(m) && slices.ContainsFunc(p.Selected, sameClusterAs(m)) {
-			assumed = append(assumed, m.Pod.Name)
-		}
-	}
-	if len(assumed) == 0 || engine.Traits().Stateless {
-		return
-	}
-	why := "only their readiness is known"
-	switch {
-	case p.Policy.Spec.Probe != nil:
-		why = "the probe has not read their replication"
-	case engine.Traits().Dialect != "":
-		why = fmt.Sprintf("policy %q has no spec.probe", p.Policy.Name)
-	}
-	p.remark(fmt.Sprintf("the data and the votes of %s are assumed, because %s", strings.Join(kube.ClipList(assumed, 8), ", "), why))
-}
-
-func sameClusterAs(m inventory.Member) func(inventory.Member) bool {
-	return func(o inventory.Member) bool { return o.Cluster == m.Cluster }
+	return faults.DeletionRisk(&pod), nil
 }
 
 func (p *Claim) warn(format string, args ...any) {
@@ -104,8 +72,4 @@ func (p *Claim) warn(format string, args ...any) {
 }
 
 // remark adds a text once, although a claim is checked several times.
-func (p *Claim) remark(text string) {
-	if !slices.Contains(p.Remarks, text) {
-		p.Remarks = append(p.Remarks, text)
-	}
-}
+func (p *Claim) remark(text string) { p.Remarks = appendOnce(p.Remarks, text) }

@@ -1,9 +1,11 @@
 package disruption
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
@@ -36,14 +39,10 @@ func (p *Claim) MemberStatuses() (all []v1alpha1.ChaosMemberStatus) {
 		claims = []*Claim{p}
 	}
 	for _, c := range claims {
-		policy := c.Policy.Name
-		if c.implied {
-			policy = ""
-		}
 		for _, m := range c.Members {
 			if slices.ContainsFunc(c.Selected, func(t inventory.Member) bool { return c.sameCluster(t, m) }) {
 				all = append(all, v1alpha1.ChaosMemberStatus{
-					Namespace: c.Policy.Namespace, Policy: policy, Cluster: m.Cluster, Shard: m.Shard, Pod: m.Pod.Name,
+					Namespace: c.Policy.Namespace, Policy: c.Policy.Name, Cluster: m.Cluster, Shard: m.Shard, Pod: m.Pod.Name,
 					Target:      c.targets(m),
 					AlreadyDown: lostCopy(m),
 				})
@@ -57,11 +56,12 @@ func lostCopy(m inventory.Member) bool { return m.Unavailable() || m.OutOfSync()
 
 // sameCluster reports whether checkBudget counts two members together.
 func (p *Claim) sameCluster(a, b inventory.Member) bool {
-	return a.Cluster == b.Cluster || p.Policy.Spec.Chaos.MaxAffected == nil && a.OperatorCluster != "" && a.OperatorCluster == b.OperatorCluster
+	return a.Cluster == b.Cluster || p.countsByOperator() && a.OperatorCluster != "" && a.OperatorCluster == b.OperatorCluster
 }
 
-// CheckRunning rejects an active experiment if a member that no experiment targets has lost its node, or has
-// failed so that its database cluster exceeds the budget. It updates status.members of e, which is all the state
+// CheckRunning rejects an active experiment if maintenance has started, or if a member that no experiment targets has
+// lost its node, or has failed so that its database cluster exceeds the budget or cannot commit.
+// It updates status.members of e, which is all the state
 // that it needs. An error means that there is no rejection and that the check was incomplete.
 func (ch *Checker) CheckRunning(ctx context.Context, e *v1alpha1.ChaosExperiment) (*kube.Rejection, error) {
 	var errs []error
@@ -80,43 +80,48 @@ func (ch *Checker) CheckRunning(ctx context.Context, e *v1alpha1.ChaosExperiment
 }
 
 func sameClaim(a, b v1alpha1.ChaosMemberStatus) bool {
-	return a.Namespace == b.Namespace && a.Policy == b.Policy && (a.Policy != "" || a.Cluster == b.Cluster)
-}
-
-// policyOf returns the policy of recorded members, and its present members.
-func (ch *Checker) policyOf(
-	ctx context.Context, recorded []v1alpha1.ChaosMemberStatus,
-) (*v1alpha1.DatabasePolicy, []inventory.Member, error) {
-	if first := recorded[0]; first.Policy != "" {
-		policy, own, no, err := ch.inventory.AcceptedPolicy(ctx, first.Namespace, first.Policy)
-		if no != nil {
-			err = errors.New(no.Message)
-		}
-		return policy, own, err
-	}
-	for _, x := range recorded {
-		var pod corev1.Pod
-		if ch.kube.Get(ctx, types.NamespacedName{Namespace: x.Namespace, Name: x.Pod}, &pod) != nil {
-			continue
-		}
-		if policy := inventory.ImpliedPolicy(&pod); policy != nil {
-			own, err := inventory.Members(ctx, ch.kube, policy)
-			ch.inventory.AddProbeResults(policy, own)
-			return policy, own, err
-		}
-	}
-	return nil, nil, fmt.Errorf("no pod of database cluster %q is left", recorded[0].Cluster)
+	return a.Namespace == b.Namespace && a.Policy == b.Policy
 }
 
 // checkMembers is CheckRunning for the recorded members of one policy.
 func (ch *Checker) checkMembers(ctx context.Context, e *v1alpha1.ChaosExperiment, recorded []v1alpha1.ChaosMemberStatus) (*kube.Rejection, error) {
-	namespace := recorded[0].Namespace
-	policy, own, err := ch.policyOf(ctx, recorded)
+	policy, own, no, err := ch.inventory.AcceptedPolicy(ctx, recorded[0].Namespace, recorded[0].Policy)
 	if err != nil {
 		return nil, err
 	}
-	p := &Claim{Policy: policy, Members: currentMembers(recorded, own), tolerated: map[string]bool{}}
-	nodes, unread := ch.nodes.notReadySince(ctx, p.Members)
+	if no != nil {
+		return nil, errors.New(no.Message)
+	}
+	p := &Claim{Policy: policy, Members: currentMembers(recorded, own), tolerated: map[string]bool{}, removes: faults.Removes(&e.Spec.Fault)}
+	for i := range recorded {
+		if recorded[i].Target {
+			p.Members[i].Role = "" // a deposed primary that keeps its label does not make this a multi-primary cluster
+			p.Selected = append(p.Selected, p.Members[i])
+		}
+	}
+
+	var unread error
+	if !faults.Accepts(&e.Spec, v1alpha1.RiskMaintenance) {
+		var started []shortfall
+		started, unread = ch.needNoMaintenance(ctx, p)
+		if len(started) > 0 {
+			return kube.Reject(string(v1alpha1.RiskMaintenance), "%s", started[0].why), nil
+		}
+	}
+	if e.Spec.AllowWiderOutage {
+		return nil, unread
+	}
+	no, err = ch.checkOutage(ctx, e, p, recorded)
+	return no, cmp.Or(err, unread)
+}
+
+// checkOutage rejects a claim whose other members have failed. They are in the order of recorded.
+func (ch *Checker) checkOutage(
+	ctx context.Context, e *v1alpha1.ChaosExperiment, p *Claim, recorded []v1alpha1.ChaosMemberStatus,
+) (*kube.Rejection, error) {
+	namespace := recorded[0].Namespace
+	nodes, unread := ch.inventory.NodesOf(ctx, p.Members)
+	maps.DeleteFunc(nodes, func(_ string, s inventory.NodeState) bool { return !s.NotReady })
 	var experiments []v1alpha1.ChaosExperiment
 	if len(nodes) > 0 || slices.ContainsFunc(p.Members, lostCopy) {
 		others, err := ch.active.liveExperiments(ctx, ch.kube, &v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, UID: e.UID}})
@@ -129,12 +134,10 @@ func (ch *Checker) checkMembers(ctx context.Context, e *v1alpha1.ChaosExperiment
 	for i := range recorded {
 		x, m := &recorded[i], &p.Members[i]
 		if x.Target {
-			m.Role = "" // a deposed primary that keeps its label does not make this a multi-primary cluster
-			p.Selected = append(p.Selected, *m)
 			continue
 		}
 		node := m.Pod.Spec.NodeName
-		since, nodeDown := nodes[node]
+		since, nodeDown := nodes[node].Since, nodes[node].NotReady
 		targeted, failover := expectedEffects(experiments, x, node)
 		// The API server stores the node's transition time in whole seconds.
 		if x.AlreadyDown || targeted || nodeDown && since.Before(lifecycle.AdmittedAt(e).Truncate(time.Second)) {
@@ -167,13 +170,34 @@ func (ch *Checker) checkMembers(ctx context.Context, e *v1alpha1.ChaosExperiment
 	}
 	// No experiments are passed, because Members already has an entry for each pod that they deleted.
 	no := ch.checkBudget(p, nil)
+	if no != nil && no.Reason != reasonTooManyAffected {
+		return nil, errors.New(no.Message)
+	}
+	no = cmp.Or(no, ch.checkStillCommits(e, p))
 	if no == nil {
 		return nil, unread
 	}
-	if no.Reason != reasonTooManyAffected {
-		return nil, errors.New(no.Message)
-	}
 	return kube.Reject(no.Reason, "%s; %s", strings.Join(kube.ClipList(failed, 8), ", "), no.Message), nil
+}
+
+// checkStillCommits rejects a running claim whose primary is known to lack acknowledgments. The fault has already cut
+// its targets off, so the primary no longer says whether it could use them.
+func (ch *Checker) checkStillCommits(e *v1alpha1.ChaosExperiment, p *Claim) *kube.Rejection {
+	if !p.removes || faults.Accepts(&e.Spec, v1alpha1.RiskBlockedCommits) {
+		return nil
+	}
+	faulted := ch.active.faulted(p, nil)
+	for _, primary := range p.Members {
+		rule := primary.CommitRule()
+		if rule == nil || primary.ReportedRole == "" || p.targets(primary) || !slices.ContainsFunc(p.Selected, primary.MayShareShard) {
+			continue
+		}
+		if left := p.acknowledgersLeft(*rule, primary, primary.Copies(p.Members), faulted); left < rule.Needed {
+			return kube.Reject(string(v1alpha1.RiskBlockedCommits), "commits on %q need %d of its replicas (%s), and only %d acknowledge them",
+				primary.Pod.Name, rule.Needed, rule.Setting, left)
+		}
+	}
+	return nil
 }
 
 // graceOf returns how long a member may be unavailable before it has failed.

@@ -20,18 +20,22 @@ func shardRules(p *v1alpha1.DatabasePolicy, cluster []inventory.Member) (rules [
 	if p.Spec.Chaos.MaxAffected != nil || len(shards) < 2 || len(unknown) > 0 {
 		return nil
 	}
+	rules = rulesPerShard(shards, cluster, "one, and never the last"+override, func(n int) int { return min(1, n-1) })
+	return append(rules, quorumRule{"instances", "less than half" + override, eachPod, lessThanHalf, false})
+}
+
+func rulesPerShard(shards [][]inventory.Member, cluster []inventory.Member, why string, limit func(int) int) (rules []quorumRule) {
 	for _, copies := range shards {
-		own, shard := map[string]string{}, copies[0].Shard
-		for _, m := range copies {
-			own[m.Pod.Name] = m.Pod.Name
-		}
 		if isOperatorCluster(copies, cluster) {
 			continue // checkBudget applies that cluster's own rules
 		}
-		rules = append(rules, quorumRule{fmt.Sprintf("instances in shard %q", shard), "one, and never the last" + override,
-			domainByName(own), func(n int) int { return min(1, n-1) }, false})
+		own := map[string]string{}
+		for _, m := range copies {
+			own[m.Pod.Name] = m.Pod.Name
+		}
+		rules = append(rules, quorumRule{fmt.Sprintf("instances in shard %q", copies[0].Shard), why, domainByName(own), limit, false})
 	}
-	return append(rules, quorumRule{"instances", "less than half", eachPod, lessThanHalf, false})
+	return rules
 }
 
 func isOperatorCluster(copies, all []inventory.Member) bool {
@@ -97,6 +101,6 @@ func shardedByOperator(m inventory.Member) bool {
 // of many shards does so only if the shard has no replica.
 func (p *Claim) allowsOutage(copies, cluster []inventory.Member) bool {
 	most := p.Policy.Spec.Chaos.MaxAffected
-	limit, _ := inventory.ScaledCount(most, len(cluster), 0) // quorumRules has validated it
+	limit, _ := inventory.ScaledCount(most, len(cluster), 0) // countRules has validated it
 	return most != nil && (limit >= len(cluster) || len(copies) == 1)
 }

@@ -63,12 +63,11 @@ func (ch *Checker) addRecoveries(ctx context.Context, reader client.Reader, p *C
 	if !engine.Traits().Sharded {
 		return nil
 	}
-	remedy := "set spec.probe in the policy"
+	remedy := p.syncRemedy()
 	if engine == state.TiKV {
-		remedy = "let the agents read the stores from PD, or from a TiDB server with spec.probe"
 		for _, target := range p.Selected {
 			if stores, err := ch.storesOf(ctx, target); err != nil {
-				p.warn("the health of the TiKV stores is unknown: %s", err)
+				p.storesErr = err
 			} else {
 				p.Members = inventory.WithStores(p.Members, target, stores)
 			}
@@ -87,10 +86,8 @@ func (ch *Checker) addRecoveries(ctx context.Context, reader client.Reader, p *C
 		case m.Copy != v1alpha1.CopyAssumed && m.Copy != v1alpha1.CopyUnknown:
 		case replaced:
 			m.Copy, m.CopyNote = v1alpha1.CopyRecovering, "has replaced another server, and may still be copying its data: "+remedy
-		case disrupted[m.Pod.Name] && ch.RequireVerified:
-			m.Copy, m.CopyNote = v1alpha1.CopyRecovering, "may still be recovering from a fault: "+remedy
 		case disrupted[m.Pod.Name]:
-			p.warn("it is not verified that pod %q has recovered from its last fault", m.Pod.Name)
+			m.Copy, m.CopyNote = v1alpha1.CopyRecovering, "may still be recovering from a fault: "+remedy
 		}
 	}
 	return nil

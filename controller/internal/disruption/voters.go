@@ -14,12 +14,43 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// checkVoters rejects a claim that costs the targets in a cluster their majority of voters. If the policy's maxAffected
-// allows that, it only warns.
+// majorityRules returns what stays of the default rules under maxAffected, besides checkVoters. They protect the
+// majorities whose voters no server reports, and each shard.
+func majorityRules(p *v1alpha1.DatabasePolicy, cluster []inventory.Member) []quorumRule {
+	engine := state.Engine(p.Spec.Engine)
+	topology, zoned := layoutOf(p, cluster)
+	shards, unknown := inventory.ByShard(cluster)
+	votesKnown := slices.ContainsFunc(cluster, func(m inventory.Member) bool { return m.IsVoter() })
+	one := func(int) int { return 1 }
+	switch traits := engine.Traits(); {
+	case traits.Stateless:
+		return nil
+	case zoned:
+		return []quorumRule{{"zones", "one zone, and less than half" + overrideQuorum, eachZone, oneAtATime, true}}
+	case traits.Sharded:
+		return []quorumRule{{"instances", "any two can hold the majority of a range" + overrideQuorum, eachPod, oneAtATime, true}}
+	case traits.Coordinator:
+		return []quorumRule{{"instances", "the database needs their majority" + overrideQuorum, eachPod, lessThanHalf, true}}
+	case len(shards) > 1 && len(unknown) == 0:
+		return rulesPerShard(shards, cluster, "one, or less than half"+overrideQuorum, oneOrLessThanHalf)
+	case topology == operators.Sharded && len(unknown) > 0:
+		return []quorumRule{{"instances", "one, because their shards are unknown" + overrideQuorum, eachPod, one, false}}
+	case !votesKnown && len(cluster) > 1 && (topology == operators.MultiPrimary || engine.Wire() == state.WireMongoDB):
+		return []quorumRule{{"instances that may vote", "less than half" + overrideQuorum, eachPod, lessThanHalf, true}}
+	}
+	return nil
+}
+
+func oneOrLessThanHalf(n int) int { return max(1, lessThanHalf(n)) }
+
+// checkVoters rejects a claim that costs the targets in a cluster their majority of voters.
 func (p *Claim) checkVoters(name string, cluster []inventory.Member, faulted map[types.UID]bool, missing []string) *kube.Rejection {
+	if !p.keepsQuorum() {
+		return nil
+	}
 	checked := map[string]bool{}
 	for _, target := range cluster {
-		if !p.targets(target) || checked[target.Pod.Name] {
+		if !p.targets(target) || checked[target.Pod.Name] || p.standsAlone(target) {
 			continue
 		}
 		electorate, counted := target.Electorate(p.Policy, p.Members)
@@ -33,12 +64,8 @@ func (p *Claim) checkVoters(name string, cluster []inventory.Member, faulted map
 		if rule == nil {
 			continue
 		}
-		switch no := p.checkRule(*rule, name, electorate, faulted, missing); {
-		case no == nil:
-		case p.Policy.Spec.Chaos.MaxAffected == nil:
+		if no := p.checkRule(*rule, name, electorate, faulted, missing); no != nil {
 			return no
-		default:
-			p.warn("cluster %q may lose its quorum, which spec.chaos.maxAffected allows", name)
 		}
 	}
 	return nil
@@ -57,7 +84,7 @@ func memberVotes(shard []inventory.Member, counted int) *quorumRule {
 		}
 	}
 	limit := func(n int) int { return lessThanHalf(min(cmp.Or(counted, n), n)) }
-	return &quorumRule{unit: "voting instances", why: "less than half", domain: domainByName(voters), limit: limit, quorum: true}
+	return &quorumRule{unit: "voting instances", why: "less than half" + overrideQuorum, domain: domainByName(voters), limit: limit, quorum: true}
 }
 
 // primaryVotes returns the rule for a Redis Cluster, in which each shard with slots has one vote.
@@ -84,10 +111,10 @@ func primaryVotes(p *v1alpha1.DatabasePolicy, all []inventory.Member, counted in
 			known++
 		}
 	}
-	why, limit := "one, or less than half"+override, func(n int) int { return max(1, lessThanHalf(n)) }
+	why, limit := "one, or less than half"+overrideQuorum, oneOrLessThanHalf
 	switch assumed := limit; {
 	case counted > 0:
-		why, limit = "less than half"+override, func(n int) int { return min(lessThanHalf(counted), assumed(n)) }
+		why, limit = "less than half"+overrideQuorum, func(n int) int { return min(lessThanHalf(counted), assumed(n)) }
 	case unread && p.Spec.Probe != nil:
 		why = "one, or less than half of those that are known to have slots: grant +cluster|nodes to the probe"
 		limit = func(int) int { return assumed(known) }

@@ -3,10 +3,12 @@ package experiment
 import (
 	"context"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
+	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -27,8 +29,16 @@ func (pl *Planner) watchBlastRadius(ctx context.Context, t *run) bool {
 		t.set(v1alpha1.WithinBlastRadius, metav1.ConditionFalse, no.Reason, kube.Clip("stopping the fault: "+no.Message))
 	case err != nil:
 		t.set(v1alpha1.WithinBlastRadius, metav1.ConditionUnknown, "NotChecked", kube.Clip("the other members could not be checked: "+err.Error()))
+	case t.e.Spec.AllowWiderOutage: // only maintenance was checked
+		meta.RemoveStatusCondition(&t.e.Status.Conditions, v1alpha1.WithinBlastRadius)
 	default:
 		t.set(v1alpha1.WithinBlastRadius, metav1.ConditionTrue, "WithinLimit", "no other failure exceeds the availability limit")
 	}
 	return no != nil
+}
+
+// stoppedForMaintenance reports whether a rollout, a drain or a backup has stopped the experiment.
+func stoppedForMaintenance(e *v1alpha1.ChaosExperiment) bool {
+	c := lifecycle.WiderOutage(e)
+	return c != nil && c.Reason == string(v1alpha1.RiskMaintenance)
 }

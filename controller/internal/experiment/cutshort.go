@@ -70,6 +70,8 @@ func (t *run) endCause(x *v1alpha1.ChaosTargetStatus) (reason, text string) {
 		return reasonStartFailed, "it failed to start on a target"
 	case lifecycle.GuardViolated(t.e):
 		return lifecycle.ReasonNotSteady, "a guard was violated"
+	case stoppedForMaintenance(t.e):
+		return reasonWiderOutage, "a rollout, a drain or a backup started"
 	case lifecycle.WiderOutage(t.e) != nil:
 		return reasonWiderOutage, "another member or its node failed"
 	case t.stopRequested() || active.Reason == lifecycle.ReasonAborted: // the kill switch can precede spec.abort

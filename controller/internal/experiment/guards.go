@@ -178,7 +178,7 @@ func (gm *guardMonitor) watch(ctx context.Context, t *run) bool {
 		return false
 	}
 	if len(t.e.Spec.Guards) > 0 && len(st.Guards) == 0 || len(t.e.Spec.Metrics) != len(st.Metrics) {
-		t.set(v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "stopping the fault: it was started by an older controller that does not support guards")
+		t.set(v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "stopping the fault: the status lacks the baselines of its guards")
 		return true
 	}
 	heard := gm.watchDue(t)

@@ -27,6 +27,7 @@ type Budget interface {
 	CheckRules(context.Context, *v1alpha1.ChaosExperiment, *v1alpha1.DatabasePolicy) (v1alpha1.ChaosConfig, *kube.Rejection, error)
 	CheckLimits(context.Context, client.Reader, *v1alpha1.ChaosExperiment, *v1alpha1.DatabasePolicy) (*kube.Rejection, error)
 	CheckRisks(context.Context, *v1alpha1.ChaosExperiment, *disruption.Claim) (*kube.Rejection, error)
+	CheckSurvival(context.Context, *v1alpha1.ChaosExperiment, *disruption.Claim) (*kube.Rejection, error)
 	CheckClusters(context.Context, client.Reader, *v1alpha1.ChaosExperiment, *disruption.Claim) (*kube.Rejection, error)
 	CheckRunning(context.Context, *v1alpha1.ChaosExperiment) (*kube.Rejection, error)
 }
@@ -80,6 +81,9 @@ func (pl *Planner) Claim(ctx context.Context, e *v1alpha1.ChaosExperiment) (*dis
 func (pl *Planner) plan(ctx context.Context, e *v1alpha1.ChaosExperiment) (*resolution, *kube.Rejection, error) {
 	plan, no, err := pl.resolve(ctx, e)
 	if no != nil || err != nil {
+		return nil, no, err
+	}
+	if no, err := pl.budget.CheckSurvival(ctx, e, &plan.Claim); no != nil || err != nil {
 		return nil, no, err
 	}
 	if no = pl.dryRun(ctx, e, plan); no == nil {
@@ -236,15 +240,10 @@ func checkCapable(in inventory.Instance, m inventory.Member, kind string) *kube.
 	return kube.Reject("NotCapable", "node %q of pod %q does not support %s (capability %s): %s", m.Pod.Spec.NodeName, m.Pod.Name, kind, c.GetName(), c.GetDetail())
 }
 
-// olderCapability maps a capability to the one that older agents probe instead.
-var olderCapability = map[string]string{"net-loss": "net-delay", "file-denied": "io-error"}
-
 func capability(s *agentpb.StatusReply, name string) *agentpb.Capability {
-	for _, known := range []string{name, olderCapability[name]} {
-		for _, c := range s.GetCapabilities() {
-			if c.GetName() == known {
-				return c
-			}
+	for _, c := range s.GetCapabilities() {
+		if c.GetName() == name {
+			return c
 		}
 	}
 	return &agentpb.Capability{Name: name, Detail: "the agent did not probe this capability"}
@@ -307,6 +306,15 @@ func (pl *Planner) ValidateDeferred(ctx context.Context, e *v1alpha1.ChaosExperi
 		return !inventory.InTarget(m, e.Spec.Target.Cluster, "", e.Spec.Target.Pods)
 	})
 	if no, err = pl.budget.CheckRisks(ctx, e, &disruption.Claim{Policy: p, Selected: possible}); no != nil || err != nil {
+		return no, err
+	}
+	// Members usually share a template, so one that is running stands for all.
+	running := slices.DeleteFunc(possible, func(m inventory.Member) bool {
+		_, missing := pl.inventory.InstanceOf(p, m)
+		return missing != nil
+	})
+	sample := &disruption.Claim{Policy: p, Selected: running[:min(len(running), 1)]}
+	if no, err := pl.budget.CheckSurvival(ctx, e, sample); no != nil || err != nil {
 		return no, err
 	}
 	return pl.checkAnyCapable(e, p, own), nil

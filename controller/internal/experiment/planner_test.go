@@ -20,19 +20,16 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// TestCapabilityFallbackForOlderAgents has agents of this release and of the one before.
-func TestCapabilityFallbackForOlderAgents(t *testing.T) {
+func TestAFaultNeedsItsOwnCapability(t *testing.T) {
 	able := func(name string) *agentpb.Capability { return &agentpb.Capability{Name: name, Ok: true} }
 	unable := func(name string) *agentpb.Capability { return &agentpb.Capability{Name: name, Detail: "no module"} }
 	for name, tt := range map[string]struct {
 		says []*agentpb.Capability
 		why  string // it cannot, empty where it can
 	}{
-		"no netem":            {says: []*agentpb.Capability{unable("net-delay"), able("net-loss")}},
-		"netem alone":         {says: []*agentpb.Capability{able("net-delay"), unable("net-loss")}, why: "(capability net-loss): no module"},
-		"older":               {says: []*agentpb.Capability{able("net-delay")}},
-		"older, and no netem": {says: []*agentpb.Capability{unable("net-delay")}, why: "(capability net-delay): no module"},
-		"neither":             {says: []*agentpb.Capability{able("freeze")}, why: "(capability net-loss): the agent did not probe this capability"},
+		"no netem":    {says: []*agentpb.Capability{unable("net-delay"), able("net-loss")}},
+		"netem alone": {says: []*agentpb.Capability{able("net-delay"), unable("net-loss")}, why: "(capability net-loss): no module"},
+		"neither":     {says: []*agentpb.Capability{able("freeze")}, why: "(capability net-loss): the agent did not probe this capability"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := inventory.Instance{Status: fleet.Status{Reply: &agentpb.StatusReply{Capabilities: tt.says}}}
@@ -115,6 +112,10 @@ func TestScenariosOfTheLibraryAreTaken(t *testing.T) {
 			read(path, &template)
 			e := &v1alpha1.ChaosExperiment{Spec: template.Experiment(policy.Name)}
 			e.UID = "u"
+			if slices.Contains(template.Spec.Ask, "accept") {
+				require.NotNil(t, checkPolicy(e, &policy), "the template accepts no damage for the user")
+				require.NoError(t, faults.Set(&e.Spec.Fault, "accept", "damage"))
+			}
 			require.Nil(t, checkPolicy(e, &policy))
 			first := template.Spec.Emergency[0]
 			if kind, _ := faults.Of(&e.Spec.Fault); hasDuration(kind) {

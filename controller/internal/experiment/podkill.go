@@ -56,7 +56,7 @@ func deletePod(ctx context.Context, c *kube.Client, e *v1alpha1.ChaosExperiment,
 	how := []client.DeleteOption{client.Preconditions{UID: &uid}}
 	if s := e.Spec.Fault.PodKill.GracePeriodSeconds; s != nil {
 		// With 0, the API server removes the pod immediately, and its replacement could use the volume
-		// at the same time. Experiments created by older releases can still specify 0.
+		// at the same time. A stored experiment can still specify 0.
 		how = append(how, client.GracePeriodSeconds(max(1, *s)))
 	}
 	if dry {

@@ -297,7 +297,7 @@ func (r *Reconciler) record(ctx context.Context, e *v1alpha1.ChaosExperiment, p 
 	for i := range st.Targets {
 		st.Targets[i].FaultUID = lifecycle.FaultUID(e.UID, st.Targets[i].UID)
 	}
-	if stoppable(e) && !e.Spec.AllowWiderOutage {
+	if stoppable(e) {
 		st.Members = p.MemberStatuses()
 	}
 	if e.Spec.Canary != nil {

@@ -344,6 +344,10 @@ func (t *run) finish(halted func() bool) {
 		st.Phase = v1alpha1.ExperimentAborted
 		t.setActive(metav1.ConditionFalse, lifecycle.ReasonNotSteady, "stopped by a guard")
 		return
+	case stoppedForMaintenance(t.e):
+		st.Phase = v1alpha1.ExperimentAborted
+		t.setActive(metav1.ConditionFalse, reasonWiderOutage, "stopped because a rollout, a drain or a backup started")
+		return
 	case lifecycle.WiderOutage(t.e) != nil:
 		st.Phase = v1alpha1.ExperimentAborted
 		t.setActive(metav1.ConditionFalse, reasonWiderOutage, "stopped because of a wider outage")

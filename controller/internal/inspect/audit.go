@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -24,8 +23,9 @@ import (
 )
 
 const (
-	// maxDatabases are audited concurrently, which limits the memory for the agents' replies.
-	maxDatabases = 64
+	// The databases that are audited concurrently have up to maxMembers, which limits the memory for the agents'
+	// replies. Each counts as at least minMembers.
+	maxMembers, minMembers = 512, 8
 	// auditTime is less than a client waits for a query.
 	auditTime = 25 * time.Second
 )
@@ -98,28 +98,33 @@ func (a *Auditor) Audit(ctx context.Context, namespace string, spec v1alpha1.Dia
 	}
 	ctx, cancel := context.WithTimeout(ctx, auditTime)
 	defer cancel()
-	databases, slots := slices.Collect(maps.Values(byDatabase)), make(chan struct{}, maxDatabases)
+	databases := slices.Collect(maps.Values(byDatabase))
+	slots := semaphore.NewWeighted(maxMembers)
 	var mu sync.Mutex
-	kube.Parallelize(len(databases), func(n int) {
-		slots <- struct{}{}
-		defer func() { <-slots }()
+	kube.ParallelizeUpTo(maxMembers/minMembers, len(databases), func(n int) {
 		indexes := databases[n]
+		members := 0
+		for _, at := range indexes {
+			members += len(clusters[at].members)
+		}
+		weight := int64(min(members, maxMembers))
+		_ = slots.Acquire(context.WithoutCancel(ctx), weight) // the others end with ctx
+		defer slots.Release(weight)
+
 		readings := make([][]reading, len(indexes))
 		kube.Parallelize(len(indexes), func(i int) { readings[i] = x.read(ctx, clusters[indexes[i]]) })
 		peers := slices.Concat(readings...)
 		for i, at := range indexes {
 			out.Clusters[at].Audit = x.judge(ctx, clusters[at], readings[i], peers)
+			if out.Summary {
+				summarize(out.Clusters[at].Audit)
+			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		out.Running = out.Running || slices.ContainsFunc(peers, isRunning)
 	})
 	a.log.expire(out.Time)
-	for i := range out.Clusters {
-		if c := &out.Clusters[i]; out.Summary && c.Audit != nil {
-			summarize(c.Audit)
-		}
-	}
 	slices.SortStableFunc(out.Clusters, func(a, b report.InspectedCluster) int { return cmp.Compare(a.LowestScore(), b.LowestScore()) })
 	return out, nil
 }
@@ -177,8 +182,6 @@ func (x audit) fetch(ctx context.Context, c *cluster, r *reading) {
 	defer cancel()
 	reply, err := x.Agents.Inspect(ctx, r.Pod.Spec.NodeName, request)
 	switch r.running = reply.GetRunning(); {
-	case status.Code(err) == codes.Unimplemented:
-		r.problem, r.remedy = "the agent is too old to inspect a server", "upgrade the agent"
 	case err != nil:
 		r.problem = fleet.Text(err)
 	case reply.GetUnavailable() != "":
@@ -209,8 +212,25 @@ func (x audit) judge(ctx context.Context, c *cluster, readings, peers []reading)
 	if x.spec.ChangesSince != nil {
 		out.Since = x.spec.ChangesSince.Time
 	}
+	limitToKnown(out, readings)
 	slices.SortStableFunc(out.Changes, func(a, b report.AuditChange) int { return a.Time.Compare(b.Time) })
 	return out
+}
+
+// limitToKnown moves the start of an audit's changes to the time from which they are known of all members that were read.
+func limitToKnown(a *report.Audit, readings []reading) {
+	for _, r := range readings {
+		if r.reply == nil {
+			continue // its checks are unknown
+		}
+
+		a.ChangesLost = a.ChangesLost || r.reply.GetChangesLost()
+		known := cmp.Or(r.reply.GetKnownSince(), r.reply.GetPrevious(), r.reply.GetTime()).AsTime()
+		if !a.Since.IsZero() && known.After(a.Since) {
+			a.Since = known
+			a.EarlierUnknown = true
+		}
+	}
 }
 
 // conclude applies the policy's exemptions to a check of the controller.

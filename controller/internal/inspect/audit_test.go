@@ -122,7 +122,7 @@ func TestMembersAreCompared(t *testing.T) {
 	require.Equal(t, report.CheckUnknown, named(audited(t, a, "db"), "member-settings").Result)
 	clear(replies)
 	out = audited(t, a, "db")
-	require.Equal(t, "upgrade the agent", named(out, unreadServers).Remedy)
+	require.Contains(t, fmt.Sprint(named(out, unreadServers)), "upgrade it")
 	require.Zero(t, out.Score)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/operators"
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -152,7 +153,18 @@ func replication(c *cluster) []observation {
 	return eachInstance(replicationLag)(c)
 }
 
-// lastDrill returns the latest experiment on the cluster that has a result, or nil.
+// removesPrimary reports whether an experiment's fault could take a target away as a writer, and did not leave it
+// undisturbed.
+func (c *cluster) removesPrimary(e *v1alpha1.ChaosExperiment, t v1alpha1.ChaosTargetStatus) bool {
+	if v := e.Status.Verdict; v != nil && (v.Outcome == v1alpha1.OutcomeUndisturbed || v.Server == v1alpha1.ImpactUnaffected) {
+		return false
+	}
+
+	everyMemberWrites := len(c.members) == 1 || operators.TopologyOf(state.Engine(c.policy.Spec.Engine)) != ""
+	return faults.Removes(&e.Spec.Fault) && (t.Role == string(v1alpha1.Primary) || t.Role == "" && everyMemberWrites)
+}
+
+// lastDrill returns the latest experiment that has removed a primary of the cluster and has a result, or nil.
 func (c *cluster) lastDrill(onlyConclusive bool) (last *v1alpha1.ChaosExperiment) {
 	own := func(t v1alpha1.ChaosTargetStatus) bool {
 		member := slices.ContainsFunc(c.members, func(m inventory.Member) bool { return m.Pod.Name == t.Pod })
@@ -163,8 +175,9 @@ func (c *cluster) lastDrill(onlyConclusive bool) (last *v1alpha1.ChaosExperiment
 		if onlyConclusive && s.Verdict != nil && s.Verdict.Outcome == v1alpha1.OutcomeUnknown {
 			continue
 		}
+		drilled := func(t v1alpha1.ChaosTargetStatus) bool { return own(t) && c.removesPrimary(e, t) }
 		finished := s.StartedAt != nil && (s.Verdict != nil || s.Phase == v1alpha1.ExperimentFailed)
-		if finished && slices.ContainsFunc(s.Targets, own) && (last == nil || last.Status.StartedAt.Before(s.StartedAt)) {
+		if finished && slices.ContainsFunc(s.Targets, drilled) && (last == nil || last.Status.StartedAt.Before(s.StartedAt)) {
 			last = e
 		}
 	}
@@ -172,10 +185,10 @@ func (c *cluster) lastDrill(onlyConclusive bool) (last *v1alpha1.ChaosExperiment
 }
 
 func drill(c *cluster) observation {
-	const remedy = "run a drill at least every 90 days, for example with a ChaosSchedule"
+	const remedy = "run a failover drill at least every 90 days, for example with a ChaosSchedule"
 	e := cmp.Or(c.lastDrill(true), c.lastDrill(false)) // an aborted experiment must not hide a result
 	if e == nil {
-		return observed(report.CheckFailed, "no finished experiment exists").withRemedy(remedy)
+		return observed(report.CheckFailed, "no finished experiment has removed the primary").withRemedy(remedy)
 	}
 	age, outcome := c.now.Sub(e.Status.StartedAt.Time), v1alpha1.OutcomeFailed
 	if e.Status.Verdict != nil {
@@ -185,7 +198,7 @@ func drill(c *cluster) observation {
 	switch {
 	case age > maxDrillAge:
 		return o.withRemedy(remedy)
-	case outcome == v1alpha1.OutcomeRecovered, outcome == v1alpha1.OutcomeUndisturbed:
+	case outcome == v1alpha1.OutcomeRecovered:
 		o.result = report.CheckPassed
 	case outcome == v1alpha1.OutcomeUnknown:
 		o.result = report.CheckUnknown

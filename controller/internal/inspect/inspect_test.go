@@ -17,6 +17,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/internal/fixture"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
@@ -62,7 +63,8 @@ func newWorld(members int) *world {
 func (w *world) experiment(name string, age time.Duration, outcome v1alpha1.ExperimentOutcome) *v1alpha1.ChaosExperiment {
 	e, at := fixture.Experiment(w.now), new(metav1.NewMicroTime(w.now.Add(-age)))
 	e.Name, e.Status.StartedAt, e.Status.Verdict = name, at, &v1alpha1.ExperimentVerdict{Outcome: outcome}
-	e.Status.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "gone", Cluster: "orders", StartedAt: at}}
+	e.Status.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "gone", Cluster: "orders", Role: "primary", StartedAt: at}}
+	e.Spec.Fault, _ = faults.New("freeze")
 	return e
 }
 
@@ -168,6 +170,9 @@ func TestChecks(t *testing.T) {
 			w.in[1].Diagnosis.Findings = []*agentpb.Finding{{Kind: explain.KindOOM, Until: timestamppb.New(w.now)}}
 		}},
 		{"no finished experiment", 90, "drill", "", func(w *world) { w.drill.Status.Targets[0].Cluster = "other" }},
+		{"has removed the primary", 90, "drill", "", func(w *world) { w.drill.Status.Targets[0].Role = "replica" }},
+		{"has removed the primary", 90, "drill", "", func(w *world) { w.drill.Spec.Fault, _ = faults.New("cpu-throttle") }},
+		{"has removed the primary", 90, "drill", "", func(w *world) { w.drill.Status.Verdict.Outcome = v1alpha1.OutcomeUndisturbed }},
 		{"91d ago: Recovered", 90, "drill", "", func(w *world) { w.now = w.now.Add(90 * day) }},
 		{"ago: Unknown", 90, "", "drill", func(w *world) { w.drill.Status.Verdict.Outcome = v1alpha1.OutcomeUnknown }},
 		{"a, 60m ago: NotRecovered", 90, "drill", "", func(w *world) {

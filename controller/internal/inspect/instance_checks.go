@@ -205,7 +205,7 @@ func findings(_ inventory.Member, in inventory.Instance) observation {
 	case in.GetDiagnosis().GetVerdict() != nil && in.GetDiagnosis().Health() == agentpb.HealthUnknown:
 		v := in.GetDiagnosis().GetVerdict()
 		return observed(report.CheckUnknown, "%s", v.GetReason()).withRemedy(v.GetNext())
-	case in.Diagnosis == nil, in.GetRecent().GetUnread() == nil: // an older agent has no verdict
+	case in.Diagnosis == nil, in.GetRecent().GetUnread() == nil:
 		return notMeasured
 	}
 	return observed(report.CheckPassed, "none recorded in the last hour")

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"google.golang.org/grpc/codes"
-	grpcstatus "google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -125,7 +123,7 @@ func (s *scaling) requireMemory(limitMi, cacheMi int64) {
 func (s *scaling) redLine(node string, millicores int64) {
 	s.agents.hook = func(on string, r *agentpb.ApplyRequest) error {
 		if on == node && r.GetSize().GetCpuMillicores() > millicores {
-			return grpcstatus.Error(codes.OutOfRange, "would put the node above its red line")
+			return noRoom(agentpb.Rejection_ABOVE_RED_LINE, "would put the node above its red line")
 		}
 		return nil
 	}

@@ -1,13 +1,11 @@
 package integration
 
 import (
-	"cmp"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/state"
@@ -145,13 +143,9 @@ func TestAutomaticDecreaseEvictsKeysOnlyOnRequest(t *testing.T) {
 	s := newCacheScaling(t, "engine: redis", `autoscale: {schedule: [{from: "12:00", to: "13:00", memory: 2Gi}]}`)
 	s.run(8)
 	s.after(time.Hour)
-	s.run(1)
-	require.Contains(t, s.row(0).Memory.Message, "agent is too old")
 	s.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
 		if f := r.GetFit(); f.GetKeepKeys() && f.GetCacheBytes() > 0 {
-			rejection, err := status.New(codes.FailedPrecondition,
-				"any text").WithDetails(&agentpb.Rejection{Reason: agentpb.Rejection_WOULD_EVICT})
-			return cmp.Or(err, rejection.Err())
+			return agentRejection(codes.FailedPrecondition, agentpb.Rejection_WOULD_EVICT, "any text", "")
 		}
 		return nil
 	}
@@ -165,12 +159,12 @@ func TestAutomaticDecreaseEvictsKeysOnlyOnRequest(t *testing.T) {
 
 func TestManualSizeIsReappliedToACrashLoopingPod(t *testing.T) {
 	c := newModeledCluster(t, "autoscale: null", "resize: {reapply: true}")
-	c.newResize(soaks("30s")) // its new pod waits for a server
+	c.newResize(soaks("30s"))
 	c.run(18)
 	c.nodes[0].memory = gi * 3 / 2
 	c.recreate(0)
-	c.run(1)
+	c.sync(0) // its server starts before the controller has seen the pod
 	require.Equal(t, 1, c.exits(0))
-	c.run(1)
+	c.run(2)
 	require.True(t, kube.PodReady(c.pod(0)))
 }

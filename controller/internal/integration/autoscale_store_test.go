@@ -122,7 +122,7 @@ func TestReappliedSizeOutlivesItsPolicyAndItsResize(t *testing.T) {
 	w.settle()
 	require.Equal(t, "2Gi/2Gi", w.memory(1))
 	require.EqualValues(t, 2000, w.cgroupOf("n1").CpuMillicores)
-	require.EqualValues(t, "30s", w.attempts()[0].Spec.Soak.Duration)
+	require.Nil(t, w.attempts()[0].Spec.Soak, "the size has passed its soak")
 }
 
 func TestReappliedGrowthDoesNotWaitForAFailedReplica(t *testing.T) {

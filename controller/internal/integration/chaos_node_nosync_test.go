@@ -38,8 +38,8 @@ func TestARestartWithoutSyncNamesTheOtherPods(t *testing.T) {
 		require.Empty(t, status.Targets[0].OtherPods)
 	})
 	for message, f := range map[string]v1alpha1.Fault{
-		"set accept=damage":                {NodeRestart: &v1alpha1.NodeFault{Sync: &sync}},
-		"node-power-off has no parameters": {NodePowerOff: noSync},
+		"set accept=damage":        {NodeRestart: &v1alpha1.NodeFault{Sync: &sync}},
+		`unknown parameter "sync"`: {NodePowerOff: noSync},
 	} {
 		t.Run(message, func(t *testing.T) {
 			status := run(t, f, true)

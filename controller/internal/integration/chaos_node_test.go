@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -19,7 +20,16 @@ import (
 
 // ofNode makes an experiment one of the whole node of a replica.
 func ofNode(f v1alpha1.Fault) func(*v1alpha1.ChaosExperiment) {
-	return func(e *v1alpha1.ChaosExperiment) { e.Spec.Fault, e.Spec.Target.Pods = f, []string{"pg-1"} }
+	return func(e *v1alpha1.ChaosExperiment) {
+		e.Spec.Fault, e.Spec.Target.Pods = f, []string{"pg-1"}
+		createdBy("alice")(e)
+	}
+}
+
+func createdBy(user string) func(*v1alpha1.ChaosExperiment) {
+	return func(e *v1alpha1.ChaosExperiment) {
+		metav1.SetMetaDataAnnotation(&e.ObjectMeta, "users.mooring.dev/created", user)
+	}
 }
 
 func restart() v1alpha1.Fault { return v1alpha1.Fault{NodeRestart: &v1alpha1.NodeFault{}} }
@@ -28,6 +38,7 @@ func restart() v1alpha1.Fault { return v1alpha1.Fault{NodeRestart: &v1alpha1.Nod
 // namespace has a database of three members, of which one is on the node of pg-1.
 func nodeWorld(t *testing.T) *world {
 	w := newWorld(t)
+	w.authorize = func(r authorizationv1.SubjectAccessReviewSpec) bool { return r.User == "alice" }
 	var p v1alpha1.DatabasePolicy
 	require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "pg"}, &p))
 	p.Spec.Chaos.AllowNode = true
@@ -44,6 +55,7 @@ func nodeWorld(t *testing.T) *world {
 		n := w.agents.nodes[fmt.Sprintf("n%d", i)]
 		n.reply.Instances = append(n.reply.Instances, &agentpb.Instance{
 			Id: fmt.Sprintf("shop/pg-%d/server", i), Pod: fmt.Sprintf("pg-%d", i), Namespace: "shop", PodUid: "b" + fmt.Sprintf(fixture.PodUID, i)[1:], Policy: "shop/pg",
+			Configured: configuredAs(i),
 		})
 		n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "node-isolate", Ok: true}, &agentpb.Capability{Name: "node-restart", Ok: true})
 	}
@@ -182,7 +194,7 @@ func TestTwoNodesAreNotBrokenAtOnce(t *testing.T) {
 		e.Name, e.UID = "second", "f0000000-0000-4000-8000-000000000001"
 		e.Spec.Fault, e.Spec.Target.Pods = restart(), []string{"pg-2"}
 		anyRole(e)
-	})
+	}, createdBy("alice"), accepting(v1alpha1.RiskBlockedCommits)) // its cluster has no primary
 	w.chaos("second")
 	var e v1alpha1.ChaosExperiment
 	require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "second"}, &e))

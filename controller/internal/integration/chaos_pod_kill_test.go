@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/internal/fixture"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -287,5 +288,5 @@ func TestTheReportOfADeletedPodHasItsFigures(t *testing.T) {
 	w.chaos("lag")
 	r := w.stored()
 	require.Empty(t, r.Missing)
-	require.InDelta(t, 100, r.Targets[0].Before[report.Rate], 1e-9)
+	require.InDelta(t, 100, r.Targets[0].Before[soak.Rate], 1e-9)
 }

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -93,11 +94,11 @@ func TestAReportIsMadeOnceTheDatabasesHadTimeToComeBack(t *testing.T) {
 	require.EqualValues(t, 20, *r.Verdict.Recovery)
 	require.Equal(t, &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeRecovered, Server: v1alpha1.ImpactAffected, Clients: v1alpha1.ImpactAffected, Message: r.Verdict.Text}, w.lag().Status.Verdict, "without active probes nobody knows more")
 	x := r.Targets[0]
-	require.InDelta(t, 100, x.Before[report.Rate], 1e-9)
-	require.InDelta(t, 10, x.During[report.Rate], 1e-9)
-	require.InDelta(t, 5, x.During[report.Errors], 1e-9)
-	require.InDelta(t, 0.5, x.Before[report.CPU], 1e-9)
-	require.InDelta(t, 0.1, x.Before[report.Waiting+"io"], 1e-9)
+	require.InDelta(t, 100, x.Before[soak.Rate], 1e-9)
+	require.InDelta(t, 10, x.During[soak.Rate], 1e-9)
+	require.InDelta(t, 5, x.During[soak.Errors], 1e-9)
+	require.InDelta(t, 0.5, x.Before[soak.CPU], 1e-9)
+	require.InDelta(t, 0.1, x.Before[soak.Waiting+"io"], 1e-9)
 	require.Equal(t, "what the agent found", x.Findings[len(x.Findings)-1].Title)
 	require.Empty(t, r.Missing)
 

@@ -26,7 +26,7 @@ func newInstallation(d *wiring.Dependencies) { d.RequireVerified = true }
 
 // planFault makes a dry run of a fault on pg-1, and returns its TargetsResolved condition.
 func (w *world) planFault(f v1alpha1.Fault) *metav1.Condition {
-	e := w.experiment(dryRun, anyRole, named("pg-1"), func(e *v1alpha1.ChaosExperiment) { e.Spec.Fault = f })
+	e := w.experiment(dryRun, anyRole, named("pg-1"), func(e *v1alpha1.ChaosExperiment) { e.Spec.Fault = f }, createdBy("alice"))
 	w.chaos("lag")
 	c := meta.FindStatusCondition(w.lag().Status.Conditions, v1alpha1.TargetsResolved)
 	require.NoError(w, w.kube.Delete(w.Context(), e))
@@ -79,8 +79,9 @@ func TestPodKillNeedsAnOwnerThatKeepsTheData(t *testing.T) {
 	pod := w.pod(1)
 	pod.Annotations = map[string]string{"cni.projectcalico.org/podIP": "10.0.0.1/32"}
 	w.update(pod)
+	w.storeDataOn(1, claim)
 	w.fresh(newInstallation)
-	w.requirePlan(w.planFault(kill), "DryRun")
+	w.requirePlan(w.planFault(kill), "UnconfirmedCopy") // the data of the pod itself survives
 
 	w = newWorld(t)
 	w.setOwner(1, "example.com/v1", "Database")
@@ -173,20 +174,26 @@ func (w *world) makeUnready(pod *corev1.Pod) {
 
 func TestANodeFaultCountsPD(t *testing.T) {
 	isolate := v1alpha1.Fault{NodeIsolate: &v1alpha1.NodeFault{}}
+	declare := func(w *world, pd []*corev1.Pod) {
+		p := &v1alpha1.DatabasePolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "pd"}}
+		p.Spec.Engine, p.Spec.Selector.MatchLabels = "pd", pd[0].Labels
+		p.Spec.Chaos = v1alpha1.ChaosLimits{Allow: true, AllowNode: true}
+		require.NoError(w, w.kube.Create(w.Context(), p))
+	}
 	t.Run("before it starts", func(t *testing.T) {
 		w := nodeWorld(t)
 		pd := w.addPD()
-		w.requirePlan(w.planFault(isolate), "DryRun")
+		w.requirePlan(w.planFault(isolate), "NotAllowed", "declare it in a DatabasePolicy")
+		declare(w, pd)
+		w.requirePlan(w.planFault(isolate), "UnconfirmedCopy", "orders-pd-0, orders-pd-2")
 		w.makeUnready(pd[2])
 		w.requirePlan(w.planFault(isolate), "TooManyAffected", "1 targets (orders-pd-1), 1 not ready (orders-pd-2)")
-		pd[1].Labels = nil
-		w.update(pd[1])
-		w.requirePlan(w.planFault(isolate), "NotAllowed", "declare them in a policy")
 	})
 	t.Run("while it runs", func(t *testing.T) {
 		w := nodeWorld(t)
 		pd := w.addPD()
-		w.experiment(ofNode(isolate), lasts(5*time.Minute))
+		declare(w, pd)
+		w.experiment(ofNode(isolate), lasts(5*time.Minute), accepting(v1alpha1.RiskUnconfirmedCopy))
 		w.chaos("lag")
 		w.makeUnready(pd[2])
 		for range 15 {
@@ -244,7 +251,8 @@ func TestASecondTiKVWaitsForHealthyStores(t *testing.T) {
 
 	unreadable := &agentpb.Stores{Error: "PD does not answer plain HTTP"}
 	w.fresh(newInstallation)
-	w.requirePlan(planWith(unreadable, 1), "DryRun", "warning: the health of the TiKV stores is unknown", "plain HTTP")
+	w.requirePlan(planWith(unreadable, 1), "DryRun")
+	w.requirePlan(w.plan(freezing(1)), "UnconfirmedCopy", "plain HTTP")
 	first := w.experiment(anyRole, named("pg-2"), func(e *v1alpha1.ChaosExperiment) { e.Name, e.UID = "first", "first" })
 	w.chaos(first.Name)
 	w.after(2 * time.Minute)
@@ -253,8 +261,7 @@ func TestASecondTiKVWaitsForHealthyStores(t *testing.T) {
 	w.after(2 * time.Minute)
 	w.requirePlan(planWith(unreadable, 1), "TooManyAffected", "pg-2 may still be recovering from a fault")
 	require.NotRegexp(t, "warning|assumed|TooMany|recovering", planWith(&agentpb.Stores{}, 1).String())
-	w.fresh()
-	w.requirePlan(planWith(unreadable, 1), "DryRun", `it is not verified that pod "pg-2" has recovered`)
+	w.requirePlan(w.plan(freezing(1)), "DryRun")
 }
 
 func TestKubeBlocksLearnersDoNotVote(t *testing.T) {

@@ -112,7 +112,7 @@ func TestSiteDrillOnTheMajorityZoneNeedsThePolicy(t *testing.T) {
 
 	w = newZonedWorld(t, "a", "a", "b")
 	w.changePolicy(allowTwoAffected)
-	w.experiment(partitionZone("a", v1alpha1.SitePeersInstances))
+	w.experiment(partitionZone("a", v1alpha1.SitePeersInstances), accepting(v1alpha1.RiskUnconfirmedCopy))
 	require.Equal(t, map[string][]string{
 		"pg-0": {"10.1.2.5", "10.96.0.1", "10.96.0.2"}, // its own Service leads outside after a failover
 		"pg-1": {"10.1.2.5", "10.96.0.2"},              // it still reaches the primary in its zone
@@ -176,7 +176,7 @@ func TestSiteDrillIsAllOrNothing(t *testing.T) {
 			if tt.world != nil {
 				tt.world(w)
 			}
-			changes := []func(*v1alpha1.ChaosExperiment){partitionZone("a", v1alpha1.SitePeersAll)}
+			changes := []func(*v1alpha1.ChaosExperiment){partitionZone("a", v1alpha1.SitePeersAll), accepting(v1alpha1.RiskUnconfirmedCopy)}
 			if tt.change != nil {
 				changes = append(changes, tt.change)
 			}
@@ -190,7 +190,7 @@ func TestSiteDrillIsAllOrNothing(t *testing.T) {
 		w := newZonedWorld(t, "a", "a", "b")
 		w.changePolicy(allowTwoAffected)
 		failOnSecondNode(false)(w)
-		w.experiment(partitionZone("a", v1alpha1.SitePeersAll))
+		w.experiment(partitionZone("a", v1alpha1.SitePeersAll), accepting(v1alpha1.RiskUnconfirmedCopy))
 		w.chaos("lag")
 		w.after(time.Second)
 		w.chaos("lag")

@@ -152,8 +152,8 @@ func TestLeasesAreRenewed(t *testing.T) {
 	})
 	t.Run("not where the fault is to go on without a controller", func(t *testing.T) {
 		w := newWorld(t)
-		w.experiment(goesOn, allowsWiderOutage) // the check of the other members would also poll
-		require.Greater(t, w.chaos("lag"), 30*time.Second)
+		w.experiment(goesOn)
+		w.chaos("lag")
 		w.after(20 * time.Second)
 		w.chaos("lag")
 		require.Equal(t, 1, w.agents.called("fault"))

@@ -98,14 +98,29 @@ func TestCompatStoredObjects(t *testing.T) {
 	}
 }
 
-func TestCompatObjectsOfARealCluster(t *testing.T) {
+// compatCluster returns the objects that a release has stored in a real API server, by name.
+func compatCluster(t *testing.T, dir string) map[string]runtime.Object {
 	var list struct{ Items []json.RawMessage }
-	require.NoError(t, yaml.Unmarshal(compat.Read(t, "testdata/release-v0.3.0", "cluster.yaml"), &list))
+	require.NoError(t, yaml.Unmarshal(compat.Read(t, dir, "cluster.yaml"), &list))
+
 	objects := map[string]runtime.Object{}
 	for _, stored := range list.Items {
 		o := compatObject(t, stored)
 		objects[o.(client.Object).GetName()] = o
 	}
+	return objects
+}
+
+func TestCompatObjectsOfThePreviousRelease(t *testing.T) {
+	objects := compatCluster(t, "testdata/release-v0.8.0")
+	require.Len(t, objects, 9)
+	require.Equal(t, new(false), objects["orders"].(*v1alpha1.DatabasePolicy).Spec.Statements.TLSText)
+	require.Equal(t, v1alpha1.ResizeDone, objects["grow"].(*v1alpha1.InstanceResize).Status.Phase)
+	require.Equal(t, "small-drill-report-b40d82d2", objects["small-drill"].(*v1alpha1.ChaosWorkflow).Status.Report)
+}
+
+func TestCompatObjectsOfARealCluster(t *testing.T) {
+	objects := compatCluster(t, "testdata/release-v0.3.0")
 	require.Len(t, objects, 13)
 	require.Equal(t, "pay-1", objects["pay"].(*v1alpha1.DatabasePolicy).Status.Instances[0].Pod)
 	require.Equal(t, "net-delay-wwd7m-report-d0eca232", objects["net-delay-wwd7m"].(*v1alpha1.ChaosExperiment).Status.Report)

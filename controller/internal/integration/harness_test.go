@@ -78,6 +78,7 @@ func newWorld(t *testing.T) *world {
 	tracker := clienttesting.NewObjectTracker(scheme, serializer.NewCodecFactory(scheme).UniversalDecoder())
 	w.kube = fake.NewClientBuilder().WithScheme(scheme).WithObjectTracker(tracker).
 		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}).
+		WithIndex(&corev1.Pod{}, kube.PodsByAddress, kube.AddressesOf).
 		WithIndex(&corev1.Pod{}, kube.PodsByNode, wiring.NodeOf).WithIndex(&corev1.Pod{}, nodepool.PodsByDestination, nodepool.Destination).WithObjects(objects...).
 		WithInterceptorFuncs(interceptor.Funcs{
 			SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
@@ -277,10 +278,19 @@ func newFakeAgents(w *world) *fakeAgents {
 			Instances: []*agentpb.Instance{{
 				Id: fmt.Sprintf("db/pg-%d/server", i), Pod: fmt.Sprintf("pg-%d", i), Namespace: "db", Container: "server",
 				PodUid: fmt.Sprintf(fixture.PodUID, i), Policy: "db/pg", Resources: &agentpb.Resources{CpuMillicores: 1000, MemoryLimitBytes: 1 << 30},
+				Configured: configuredAs(i),
 			}},
 		}}
 	}
 	return a
+}
+
+// configuredAs returns what the files of fixture.Pod(i) say: the first is a primary that needs no standby.
+func configuredAs(i int) *agentpb.Configured {
+	if i == 0 {
+		return &agentpb.Configured{Role: "primary", Needed: new(int32(0))}
+	}
+	return &agentpb.Configured{Role: "replica"}
 }
 
 func (a *fakeAgents) Status(node string) (fleet.Status, error) {
@@ -379,9 +389,9 @@ func (a *fakeAgents) Reach(_ context.Context, node string, r *agentpb.ReachReque
 	}
 	ok, err := a.reach(node, r.GetAddress())
 	if !ok {
-		return &agentpb.ReachReply{Error: "connection refused"}, err
+		return &agentpb.ReachReply{Outcome: agentpb.ReachRefused, Error: "connection refused"}, err
 	}
-	return &agentpb.ReachReply{Reached: true}, err
+	return &agentpb.ReachReply{Outcome: agentpb.ReachOpen, Reached: true}, err
 }
 
 func (a *fakeAgents) carryOut(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
@@ -494,5 +504,5 @@ func (a *fakeAgents) fit(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.ApplyRe
 			}
 		}
 	}
-	return &agentpb.ApplyReply{Fitting: &agentpb.Fitting{Done: done, Step: "page cache is taken back", CacheBytes: n.cache}}, nil
+	return &agentpb.ApplyReply{Fitting: &agentpb.Fitting{Done: done, Step: "page cache is taken back", CacheBytes: n.cache, ChecksCache: true}}, nil
 }

@@ -105,7 +105,7 @@ func TestMoveBlockers(t *testing.T) {
 				n.reply.Pool.Moves[0].Now, n.reply.Pool.Moves[0].NotNow = false, "its next quiet hour begins on Monday"
 			}
 		},
-		"the agent is too old": func(w *world) {
+		"the agent does not propose it now": func(w *world) {
 			for _, n := range w.agents.nodes {
 				n.reply.Pool.Moves[0].Now = false
 			}

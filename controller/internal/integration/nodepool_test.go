@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -91,14 +90,12 @@ func TestAPoolsLinesReachItsNodesAndNoOther(t *testing.T) {
 	require.Equal(t, []float64{0.6, 0.75, 0.9}, sent["n1"].GetCpu())
 	require.Nil(t, sent["n2"])
 
-	// An agent that takes a policy and knows nothing of lines does not apply them.
-	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolApplied, metav1.ConditionFalse, "NotInForce", "may be too old")
+	// The thresholds count as applied only when the agents report them.
+	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolApplied, metav1.ConditionFalse, "NotInForce", "has not reported usage")
 	calls := w.agents.called("policy")
-	w.tellNodes()
-	require.Equal(t, calls+2, w.agents.called("policy"), "the next agent may find the policy without lines on its disk")
 	w.measured("core", 9500, 2500)
 	w.tellNodes()
-	require.Equal(t, calls+2, w.agents.called("policy"))
+	require.Equal(t, calls, w.agents.called("policy"))
 	st := w.pool("core").Status
 	requireCondition(t, st.Conditions, v1alpha1.PoolApplied, metav1.ConditionTrue, "Applied", "all 2 nodes")
 	require.Equal(t, v1alpha1.PoolLevels{Free: 1, Red: 1}, st.Levels)
@@ -165,7 +162,9 @@ func redLine(w *world, node string, most *int64) {
 		if n != node || r.GetSize() == nil || r.GetAboveRed() || r.GetSize().GetMemoryBytes() <= *most {
 			return nil
 		}
-		return status.Error(codes.FailedPrecondition, `resize "db/pg-1/server": with 2048 MiB of memory this machine would be above its red line of 88 %: 1500 MiB would fit; see `+"`mooringctl pool`, or --above-red to do it all the same")
+		return agentRejection(codes.OutOfRange, agentpb.Rejection_ABOVE_RED_LINE,
+			`resize "db/pg-1/server": with 2048 MiB of memory this machine would be above its red line of 88 %: 1500 MiB would fit`,
+			"; see `mooringctl pool`, or pass --above-red to override")
 	}
 }
 
@@ -189,39 +188,34 @@ func TestAResizeAboveTheRedLineIsRefusedWithWhereThereIsRoom(t *testing.T) {
 	require.Equal(t, "2Gi/2Gi", w.memory(1))
 }
 
-// TestKubeletResizeRespectsNodeCapacity has agents that say so by their status, and older ones.
 func TestKubeletResizeRespectsNodeCapacity(t *testing.T) {
-	for _, says := range []error{
-		status.Error(codes.OutOfRange, "it has not got that much"),
-		status.Error(codes.FailedPrecondition, `resize "db/pg-1/server": 614400 MiB of memory is more than this machine has (65536 MiB)`),
-	} {
-		for _, aboveRed := range []bool{false, true} {
-			w := newWorld(t)
-			k := newKubelets(w)
-			w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
-				if r.GetSize().GetMemoryBytes() > 64<<30 {
-					return says
-				}
-				return nil
+	says := noRoom(agentpb.Rejection_ABOVE_NODE, `resize "db/pg-1/server": 614400 MiB of memory is more than this machine has (65536 MiB)`)
+	for _, aboveRed := range []bool{false, true} {
+		w := newWorld(t)
+		k := newKubelets(w)
+		w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
+			if r.GetSize().GetMemoryBytes() > 64<<30 {
+				return says
 			}
-			w.newResize(func(z *v1alpha1.InstanceResize) {
-				z.Spec.Resources.Memory, z.Spec.AboveRed = new(resource.MustParse("600Gi")), aboveRed
-			})
-			z := w.resizeAll()
-			require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase, "%+v", z.Status)
-			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveNode, inventory.AgentCause(says))
-			require.Empty(t, k.order)
-
-			// One that had more than there is before keeps it while it gets more CPU.
-			for i := range 3 {
-				w.somebodySets(i, "600Gi")
-			}
-			require.NoError(t, w.kube.Delete(t.Context(), z))
-			w.newResize(func(z *v1alpha1.InstanceResize) {
-				z.Spec.Resources = v1alpha1.ResizeResources{CPU: new(resource.MustParse("2")), Memory: new(resource.MustParse("600Gi"))}
-			})
-			require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
+			return nil
 		}
+		w.newResize(func(z *v1alpha1.InstanceResize) {
+			z.Spec.Resources.Memory, z.Spec.AboveRed = new(resource.MustParse("600Gi")), aboveRed
+		})
+		z := w.resizeAll()
+		require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase, "%+v", z.Status)
+		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveNode, inventory.AgentCause(says))
+		require.Empty(t, k.order)
+
+		// One that had more than there is before keeps it while it gets more CPU.
+		for i := range 3 {
+			w.somebodySets(i, "600Gi")
+		}
+		require.NoError(t, w.kube.Delete(t.Context(), z))
+		w.newResize(func(z *v1alpha1.InstanceResize) {
+			z.Spec.Resources = v1alpha1.ResizeResources{CPU: new(resource.MustParse("2")), Memory: new(resource.MustParse("600Gi"))}
+		})
+		require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 	}
 }
 
@@ -237,9 +231,9 @@ func TestKubeletResizeRespectsNUMACapacity(t *testing.T) {
 			}
 			w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
 				if r.GetAboveRed() != row.aboveRed {
-					return status.Error(codes.FailedPrecondition, "it would be above its red line")
+					return noRoom(agentpb.Rejection_ABOVE_RED_LINE, "it would be above its red line")
 				}
-				return status.Error(codes.FailedPrecondition, `resize "db/pg-1/server": 4000m of CPU are more than the 2000m of NUMA node 1, where it is: have its DatabasePolicy place it by MinimalNodes`)
+				return noRoom(agentpb.Rejection_ABOVE_NUMA_NODE, `resize "db/pg-1/server": 4000m of CPU are more than the 2000m of NUMA node 1, where it is: have its DatabasePolicy place it by MinimalNodes`)
 			}
 			w.newResize(cpu("4"), func(z *v1alpha1.InstanceResize) { z.Spec.AboveRed = row.aboveRed })
 			z := w.resizeAll()

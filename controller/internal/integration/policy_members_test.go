@@ -268,16 +268,3 @@ func TestMySQLGetsFewHandshakes(t *testing.T) {
 	require.Equal(t, v1alpha1.MemberHung, w.stateAfter(10*time.Minute))
 	require.Equal(t, 8, handshakes(), "four from each witness")
 }
-
-func TestOlderWitnessesDoNotPollMySQL(t *testing.T) {
-	w := newWitnessed(t)
-	policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.Engine = "mysql" })(w.world)
-	connections := map[string]int{}
-	w.agents.witness, w.agents.reach = nil, func(_, address string) (bool, error) {
-		connections[address]++
-		return true, nil
-	}
-	w.losesAgent()
-	w.stateAfter(2 * time.Minute)
-	require.Equal(t, 2, connections["10.1.2.3:5433"])
-}

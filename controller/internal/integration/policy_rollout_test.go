@@ -168,14 +168,6 @@ func TestPendingPlacementHasNoExclusiveCores(t *testing.T) {
 	w.update(&p)
 	w.turns()
 	require.Equal(t, map[string]string{"n0": "own", "n1": "", "n2": ""}, cores)
-	// An agent of an older release keeps the policy without them, and is replaced.
-	clear(cores)
-	w.turns()
-	require.Contains(t, cores, "n0")
-	w.agents.nodes["n0"].reply.Instances[0].Cores = "own"
-	clear(cores)
-	w.turns()
-	require.NotContains(t, cores, "n0")
 }
 
 func TestAnotherNodeTriesWhereTheFirstHasNoRoom(t *testing.T) {
@@ -239,7 +231,7 @@ func TestProbesBeginOnOneNode(t *testing.T) {
 			in.Active = &agentpb.Active{Up: new(true), ReadOnly: new(true), Probes: []*agentpb.ActiveProbe{{Kind: "read", Error: "denied: error 1227"}}}
 		}},
 		"texts inside TLS": {
-			func(p *v1alpha1.DatabasePolicy) { p.Spec.Statements = &v1alpha1.StatementsSpec{TLSText: true} },
+			func(p *v1alpha1.DatabasePolicy) { p.Spec.Statements = &v1alpha1.StatementsSpec{TLSText: new(true)} },
 			func(d *agentpb.Declared) bool { return d.GetStatements().GetTlsText() },
 			func(in *agentpb.Instance) { in.TlsText = &agentpb.TLSText{State: "on"} },
 		},

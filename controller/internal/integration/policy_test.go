@@ -112,7 +112,7 @@ func TestAPolicySaysWhatIsMissing(t *testing.T) {
 			for _, n := range w.agents.nodes {
 				n.reply.Instances[0].Numa = "pack"
 			}
-		}, "NotPlaced", "the agent may be too old", 0},
+		}, "NotPlaced", "has not received the request", 0},
 		"placed apart": {func(w *world) {
 			policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.NUMA = v1alpha1.NUMASpread })(w)
 			for _, n := range w.agents.nodes {
@@ -452,6 +452,23 @@ func TestAgentsAreToldTheWholePolicy(t *testing.T) {
 		require.Equal(t, "replica", sent[1].GetInstances()[0].GetRole())
 		require.NotEqual(t, sent[0].GetDigest(), sent[1].GetDigest())
 	})
+	t.Run("again when the agent's version changes", func(t *testing.T) {
+		w := build(t)
+		w.nodeTurn("n0")
+		w.agents.nodes["n0"].reply.Version = "v99.0.0"
+		w.nodeTurn("n0")
+		w.nodeTurn("n0")
+		require.Len(t, sent, 2)
+		require.Equal(t, sent[0].GetDigest(), sent[1].GetDigest())
+	})
+	t.Run("again by a new leader, which may have missed an upgrade", func(t *testing.T) {
+		w := build(t)
+		w.nodeTurn("n0")
+		w.r.StartTerm()
+		w.nodeTurn("n0")
+		w.nodeTurn("n0")
+		require.Len(t, sent, 2)
+	})
 	t.Run("and how its instances may be asked", func(t *testing.T) {
 		w := build(t)
 		w.nodeTurn("n0")
@@ -488,11 +505,14 @@ func TestAgentsAreToldTheWholePolicy(t *testing.T) {
 		w.nodeTurn("n0")
 		require.Len(t, sent, 2)
 	})
-	t.Run("nothing where there is nothing to tell", func(t *testing.T) {
+	t.Run("once that a pod has no policy", func(t *testing.T) {
 		w := build(t)
 		require.NoError(t, w.kube.Delete(t.Context(), w.policyObject()))
 		w.nodeTurn("n0")
-		require.Empty(t, sent)
+		w.nodeTurn("n0")
+		require.Len(t, sent, 1)
+		require.Empty(t, sent[0].GetInstances())
+		require.Len(t, sent[0].GetUnmatchedPods(), 1)
 	})
 	t.Run("that a policy was deleted", func(t *testing.T) {
 		w := build(t)

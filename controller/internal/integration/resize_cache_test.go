@@ -139,7 +139,8 @@ func TestTransientRejectionDoesNotBlockAResize(t *testing.T) {
 			}
 			w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
 				if r.GetDryRun() && (r.GetFit().GetMemoryBytes() == 512<<20 || r.GetSize() != nil && !r.GetForce()) {
-					return status.Error(codes.Aborted, "it saves its data, and may need more than the 300 MiB in use until that is over: try again then, or use --force")
+					return agentRejection(codes.Aborted, agentpb.Rejection_SERVER_BUSY,
+						"it saves its data, and may need more than the 300 MiB in use until that is over", ": retry later, or use --force")
 				}
 				return nil
 			}
@@ -155,20 +156,6 @@ func TestTransientRejectionDoesNotBlockAResize(t *testing.T) {
 	}
 }
 
-func TestAnAgentThatIsOlderResizesWithoutFitting(t *testing.T) {
-	w := newWorld(t)
-	newKubelets(w)
-	w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
-		if r.GetFit() != nil {
-			return status.Error(codes.InvalidArgument, "the request names no placement, size, fault or policy that this agent knows")
-		}
-		return nil
-	}
-	w.newResize(following("512Mi"), func(z *v1alpha1.InstanceResize) { z.Spec.Cache = v1alpha1.CacheLeave })
-	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
-	require.Equal(t, "512Mi/512Mi", w.memory(1))
-}
-
 func TestEachMemoryStepWaitsForTheServer(t *testing.T) {
 	w := newWorld(t)
 	order := withCaches(w, newKubelets(w))
@@ -181,14 +168,6 @@ func TestEachMemoryStepWaitsForTheServer(t *testing.T) {
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase, "%+v", z.Status)
 	require.Equal(t, "fit 871Mi,limit,fit 741Mi,limit,fit 700Mi,limit", strings.Join(slices.Compact(*order), ","))
-}
-
-func TestOlderAgentDoesNotShrinkTiDB(t *testing.T) {
-	w := newWorld(t)
-	newKubelets(w)
-	w.changePolicy(func(p *v1alpha1.DatabasePolicySpec) { p.Engine = "tidb" })
-	w.newResize(following("700Mi"), func(z *v1alpha1.InstanceResize) { z.Spec.Cache = v1alpha1.CacheLeave })
-	requireCondition(t, w.resizeAll().Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, "Rejected", "upgrade it")
 }
 
 func TestTiDBKeepsItsMemoryIfALaterMemberFails(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
-// reapplyWorld has a policy that reapplies sizes, and the completed resize "grow" from 1Gi to 2Gi.
+// reapplyWorld has a policy with default settings, and the completed resize "grow" from 1Gi to 2Gi.
 type reapplyWorld struct {
 	*world
 	kubelets *kubelets
@@ -41,7 +41,6 @@ func newReapplyWorld(t *testing.T, template func(*corev1.Pod), change ...func(*v
 		template(pod)
 		w.update(pod)
 	}
-	w.setReapply(true)
 	w.newResize(change...)
 	w.finish("grow")
 	w.kubelets.order = nil
@@ -49,7 +48,7 @@ func newReapplyWorld(t *testing.T, template func(*corev1.Pod), change ...func(*v
 }
 
 func (w *reapplyWorld) setReapply(on bool) {
-	w.changePolicy(func(p *v1alpha1.DatabasePolicySpec) { p.Resize = &v1alpha1.ResizeDefaults{Reapply: on} })
+	w.changePolicy(func(p *v1alpha1.DatabasePolicySpec) { p.Resize = &v1alpha1.ResizeDefaults{Reapply: &on} })
 }
 
 // recreate replaces a pod and lets its agent find it.
@@ -191,10 +190,6 @@ func TestReapplyLeavesAPodAlone(t *testing.T) {
 		"owner that may react": {
 			template: ownedByUnknown, change: func(*corev1.Pod) {}, want: "might recreate it after every resize",
 		},
-		"not ready": {
-			template: ownedByStatefulSet, want: "the pod is not ready",
-			change: func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse },
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newReapplyWorld(t, c.template, func(z *v1alpha1.InstanceResize) { z.Spec.Target.Role = c.role })
@@ -237,10 +232,17 @@ func TestReapplyStopsAfterARollback(t *testing.T) {
 	require.Equal(t, []string{"2Gi/2Gi", "2Gi/2Gi"}, []string{w.memory(0), w.memory(1)})
 }
 
-func TestReapplyNeedsANewApprovalAndCanBeTurnedOff(t *testing.T) {
-	w := newReapplyWorld(t, ownedByStatefulSet, func(z *v1alpha1.InstanceResize) {
-		z.Spec.Approval, z.Spec.Approved = v1alpha1.ApprovalPrimary, []string{"pg-0"}
+// newApprovingWorld has a policy that requires an approval for the primary.
+func newApprovingWorld(t *testing.T) *reapplyWorld {
+	w := newReapplyWorld(t, ownedByStatefulSet)
+	w.changePolicy(func(p *v1alpha1.DatabasePolicySpec) {
+		p.Resize = &v1alpha1.ResizeDefaults{Approval: v1alpha1.ApprovalPrimary}
 	})
+	return w
+}
+
+func TestReapplyNeedsANewApprovalAndCanBeTurnedOff(t *testing.T) {
+	w := newApprovingWorld(t)
 	w.recreate(0)
 	w.settle("grow")
 	require.Equal(t, "pg-0", w.attempts()[0].Status.Next)
@@ -252,13 +254,12 @@ func TestReapplyNeedsANewApprovalAndCanBeTurnedOff(t *testing.T) {
 }
 
 func TestReapplyDoesNotOverwriteANewerSize(t *testing.T) {
-	w := newReapplyWorld(t, ownedByStatefulSet, func(z *v1alpha1.InstanceResize) {
-		z.Spec.Approval, z.Spec.Approved = v1alpha1.ApprovalPrimary, []string{"pg-0"}
-	})
+	w := newApprovingWorld(t)
 	w.recreate(0)
 	w.settle("grow")
 	w.newResize(func(z *v1alpha1.InstanceResize) {
 		z.Name, z.UID, z.Spec.Resources.Memory = "later", "ssssssss", new(resource.MustParse("3Gi"))
+		z.Spec.Approved = []string{"pg-0"}
 	})
 	w.finish("later")
 	attempt := w.attempts()[0]
@@ -270,9 +271,7 @@ func TestReapplyDoesNotOverwriteANewerSize(t *testing.T) {
 }
 
 func TestReapplyResizesAReplicaWhileThePrimaryAwaitsApproval(t *testing.T) {
-	w := newReapplyWorld(t, ownedByStatefulSet, func(z *v1alpha1.InstanceResize) {
-		z.Spec.Approval, z.Spec.Approved = v1alpha1.ApprovalPrimary, []string{"pg-0"}
-	})
+	w := newApprovingWorld(t)
 	w.recreate(0)
 	w.settle("grow")
 	w.recreate(1)
@@ -293,4 +292,82 @@ func TestLostSizeShowsThePatchToTheOwner(t *testing.T) {
 	require.Equal(t, patch, z.Status.Targets[0].OwnerPatch)
 	w.requireLost("spec.resize.reapply", patch)
 	require.Contains(t, <-w.events.Events, patch)
+}
+
+func TestGrowthIsReappliedWithoutWaitingForTheServer(t *testing.T) {
+	w := newReapplyWorld(t, ownedByStatefulSet, func(z *v1alpha1.InstanceResize) {
+		z.Spec.Approval, z.Spec.Approved = v1alpha1.ApprovalPrimary, []string{"pg-0"}
+	})
+	w.recreate(0, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
+	w.settle("grow")
+	require.Equal(t, "2Gi/2Gi", w.memory(0))
+}
+
+func TestADecreaseIsReappliedOnlyOnRequest(t *testing.T) {
+	w := newReapplyWorld(t, ownedByStatefulSet)
+	w.after(time.Minute)
+	w.newResize(func(z *v1alpha1.InstanceResize) {
+		z.Name, z.UID, z.Spec.Resources.Memory = "less", "ssssssss", new(resource.MustParse("768Mi"))
+		z.Spec.Target.Pods = []string{"pg-1"}
+	})
+	w.finish("less")
+	w.recreate(1)
+	w.settle("less")
+	require.Empty(t, w.attempts())
+	requireCondition(t, w.resized("less").Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize, "it is a decrease")
+
+	w.setReapply(true)
+	w.settle("less")
+	require.Equal(t, "768Mi/768Mi", w.memory(1))
+}
+
+func TestTheCacheIsReappliedAfterTheLimit(t *testing.T) {
+	w := newReapplyWorld(t, ownedByStatefulSet)
+	for _, n := range w.agents.nodes {
+		n.cache = 1 << 30
+	}
+	w.after(time.Minute)
+	w.newResize(func(z *v1alpha1.InstanceResize) {
+		z.Name, z.UID, z.Spec.Resources.Memory = "cache", "ssssssss", new(resource.MustParse("3Gi"))
+		z.Spec.Cache = v1alpha1.CacheFollow
+	})
+	w.finish("cache")
+	node := w.agents.nodes["n1"]
+	require.EqualValues(t, 1536<<20, node.cache)
+
+	node.cache = 512 << 20
+	w.recreate(1, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
+	w.settle("cache")
+	require.Equal(t, "3Gi/3Gi", w.memory(1))
+	require.EqualValues(t, 512<<20, node.cache)
+
+	pod := w.pod(1)
+	pod.Status.Conditions[0].Status = corev1.ConditionTrue
+	w.update(pod)
+	w.settle("cache")
+	require.EqualValues(t, 1536<<20, node.cache)
+	require.Len(t, w.attempts(), 2)
+}
+
+func TestAPlanSaysIfGrowthWillNotLast(t *testing.T) {
+	ownedBy := func(version, kind string) func(*world) {
+		return func(w *world) { w.setOwner(1, version, kind) }
+	}
+	withSettings := func(d v1alpha1.ResizeDefaults) func(*world) {
+		return func(w *world) { w.changePolicy(func(p *v1alpha1.DatabasePolicySpec) { p.Resize = &d }) }
+	}
+	const lost = "a recreated pod starts with the size in its template, because "
+	for want, prepare := range map[string]func(*world){
+		"^$":                                 ownedBy("apps/v1", "StatefulSet"),
+		lost + "its ReplicaSet gives it":     ownedBy("apps/v1", "ReplicaSet"),
+		lost + "its operator may react":      ownedBy("example.com/v1", "Database"),
+		lost + "spec.resize.reapply":         withSettings(v1alpha1.ResizeDefaults{Reapply: new(false)}),
+		lost + "the policy requires another": withSettings(v1alpha1.ResizeDefaults{Approval: v1alpha1.ApprovalEach}),
+	} {
+		w := newWorld(t)
+		newKubelets(w)
+		prepare(w)
+		w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.DryRun, z.Spec.Target.Pods = true, []string{"pg-1"} })
+		require.Regexp(t, want, w.resizeAll().Status.Targets[0].Warning)
+	}
 }

@@ -79,7 +79,7 @@ func TestRecreatedPodIsReportedOnItsResize(t *testing.T) {
 		require.Equal(t, lookAnewEvery, after)
 		require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase)
 		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize,
-			`pod "pg-1" was recreated with the size in its template (memory 1Gi); the resize requested memory 2Gi; Mooring does not resize recreated pods automatically`)
+			`pod "pg-1" was recreated with the size in its template (memory 1Gi); the resize requested memory 2Gi; the size has not been reapplied yet`)
 	}
 	require.Len(t, w.events.Events, 1, "told once")
 	require.Contains(t, <-w.events.Events, "Warning TemplateSize")

@@ -58,25 +58,12 @@ func TestReservationLastsWhileRollbackIsPossible(t *testing.T) {
 	require.Fail(t, "the resize does not come to an end")
 }
 
-func TestWithoutLinesOrWithOlderAgentsNoRoomIsKept(t *testing.T) {
+func TestWithoutLinesNoRoomIsKept(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	w.newResize(shrinking)
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 	require.Zero(t, w.agents.called("reserve"))
-
-	w = newWorld(t)
-	newKubelets(w)
-	w.agents.nodes["n1"].reply.Pool = &agentpb.Pool{Class: "dedicated"}
-	w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
-		if r.GetReserve() != nil {
-			return status.Error(codes.InvalidArgument, "the request names no placement, size or fault that this agent knows")
-		}
-		return nil
-	}
-	w.newResize(shrinking)
-	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
-	require.Positive(t, w.agents.called("reserve"))
 }
 
 func TestAnAgentThatIsStartedAgainIsAskedAtOnceToKeepRoom(t *testing.T) {
@@ -119,7 +106,7 @@ func TestRoomIsKeptForWhatAKubeletIsAskedFor(t *testing.T) {
 	taken := true
 	w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
 		if r.GetReserve().GetGrows() && taken {
-			return status.Error(codes.OutOfRange, "it would be above its red line")
+			return noRoom(agentpb.Rejection_ABOVE_RED_LINE, "it would be above its red line")
 		}
 		return nil
 	}

@@ -430,6 +430,10 @@ func TestRollbackIgnoresNodeThresholds(t *testing.T) {
 	k.refuse = func(string, bool) error { return errors.New("the server could not find the requested resource") }
 	given := 0
 	w.agents.hook = func(node string, r *agentpb.ApplyRequest) error {
+		if r.GetFit() != nil {
+			require.True(t, r.GetGivesBack(), "a rollback needs no evidence about the cache")
+			return nil
+		}
 		back := r.GetSize().GetMemoryBytes() == 1<<30
 		require.Equal(t, back, r.GetAboveRed())
 		require.Equal(t, back, r.GetGivesBack())
@@ -437,7 +441,7 @@ func TestRollbackIgnoresNodeThresholds(t *testing.T) {
 		case back:
 			given++
 		case node == "n2" && !r.GetDryRun():
-			return status.Error(codes.FailedPrecondition, "this machine would be above its red line")
+			return noRoom(agentpb.Rejection_ABOVE_RED_LINE, "this machine would be above its red line")
 		}
 		return nil
 	}

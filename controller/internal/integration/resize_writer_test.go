@@ -73,13 +73,6 @@ func TestKubeletDoesNotOverwriteTheLimitsOfAnAgent(t *testing.T) {
 	}
 }
 
-func TestOlderAgentIsNotAskedToBypassTheKubelet(t *testing.T) {
-	s := newScaling(t, "resize: {allowAgent: true, operatorReaction: Restart}")
-	s.agents.nodes["n1"].reply.KubeletBypass = nil
-	s.newResize()
-	requireResizeRejected(t, s.resizeAll(), "Rejected", `the agent of pod "pg-1" is too old`)
-}
-
 func TestOldKubeletWithTheFeatureGateWritesTheLimits(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)

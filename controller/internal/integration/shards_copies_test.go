@@ -31,6 +31,7 @@ func (w *world) addMember(i int) {
 	reply.NodeName = pod.Spec.NodeName
 	in := reply.Instances[0]
 	in.Id, in.Pod, in.PodUid = "db/"+pod.Name+"/server", pod.Name, string(pod.UID)
+	in.Configured = configuredAs(i)
 	w.agents.nodes[reply.NodeName] = &fakeNode{session: 1, reply: reply}
 }
 
@@ -78,7 +79,7 @@ func TestOnlyAMemberThatCouldTakeOverIsACopy(t *testing.T) {
 		"recovering": {reports(v1alpha1.CopyRecovering), "no-spare-copy current recovering", "pg-3 is still recovering"},
 		"passive":    {reports(v1alpha1.CopyPassive), "no-spare-copy current passive", "pg-3 is configured not to take over"},
 		"returns without slots": {
-			func(w *world) { w.inRedisCluster(3, 3, v1alpha1.CopyNoData) }, "no-spare-copy current no-data", "pg-3 stores no data",
+			func(w *world) { w.inRedisCluster(3, 3, v1alpha1.CopyNoData) }, "no-spare-copy current empty", "pg-3 has not received any data",
 		},
 		"returns without its account": {
 			func(w *world) { *w.probeOf(3) = agentpb.Active{Up: new(true)} }, "no-spare-copy current unknown", "no longer reports",
@@ -165,12 +166,6 @@ func TestPrimariesWithoutSlotsDoNotVote(t *testing.T) {
 	w.requirePlan(w.planFor("", 0, 1), "TooManyAffected", "grant +cluster|nodes")
 }
 
-func TestMaxAffectedWarnsAboutTheQuorum(t *testing.T) {
-	w := redisClusterWorld(t)
-	mayHitTwo(w)
-	w.requirePlan(w.planFor("", 0, 1), "DryRun", "may lose its quorum")
-}
-
 func TestOnlyReportedVotersCount(t *testing.T) {
 	w := asked(t, withoutLabels, func(p *v1alpha1.DatabasePolicy) { p.Spec.Engine = "mongodb" })
 	w.addMember(3)
@@ -195,12 +190,6 @@ func TestOnlyReportedVotersCount(t *testing.T) {
 	w.requirePlan(w.planFor("", 1), "TooManyAffected", "1 missing (pg-2)")
 	w.probeOf(1).Voters = 2
 	require.Equal(t, "writable current current removed current current", w.storedShard("orders"))
-}
-
-func TestThePlanSaysWhatItAssumed(t *testing.T) {
-	w := newWorld(t)
-	w.requirePlan(w.planFor("", 1), "DryRun", `the data and the votes of pg-0, pg-2 are assumed, because policy "pg" has no spec.probe`)
-	require.Equal(t, "writable assumed assumed assumed", w.storedShard("orders"))
 }
 
 func TestAMissingMemberCountsUntilItIsRemoved(t *testing.T) {

@@ -34,6 +34,7 @@ const (
 // nodeLosses runs the real reconcilers against a sharded database, whose true state only the simulation knows.
 type nodeLosses struct {
 	*world
+	upkeep
 	draw    *rand.Rand
 	primary [shardCount]int
 	// lostAt is zero for a node that runs.
@@ -55,9 +56,11 @@ func TestNodeLossesDuringResizesAndDrills(t *testing.T) {
 		for tick := range lossTicks {
 			s.changeNodes()
 			s.changeCopies()
+			s.changeMaintenance()
 			s.runDatabase()
+			s.reportDurability()
 			if s.oneIn(50) {
-				s.fresh() // a new leader
+				s.fresh(newInstallation) // a new leader
 			}
 			s.r.Liveness.Nodes = s
 			s.storeShards()
@@ -73,6 +76,9 @@ func TestNodeLossesDuringResizesAndDrills(t *testing.T) {
 	for _, situation := range []string{
 		"failover", "fault", "copy lost during a fault", "decrease", "survivor grew",
 		"fault on a voter", "drill with a lagging member", "drill with an empty member",
+		"removal", "removal of a primary", "silent lag", "drill on a synchronous standby", "fault stopped by maintenance",
+		"drill during a rollout", "drill during a drain", "drill during a backup", "resize during maintenance",
+		"kill", "kill without persistence",
 	} {
 		require.Positive(t, seen[situation], situation)
 	}
@@ -96,6 +102,7 @@ func newNodeLosses(t *testing.T, seed uint64, seen map[string]int) *nodeLosses {
 		agent.Labels = map[string]string{"app.kubernetes.io/name": "mooring-agent"}
 		require.NoError(t, s.kube.Create(t.Context(), agent))
 	}
+	s.startUpkeep()
 	s.agents.reach = func(string, string) (bool, error) { return true, nil }
 	s.agents.witness = func(r *agentpb.ReachRequest) *agentpb.ReachReply {
 		if s.Knock(t.Context(), r.GetAddress()) {
@@ -155,6 +162,7 @@ func (s *nodeLosses) changeCopies() {
 		case s.votes(i), s.lost(i):
 		case s.lacks[i] == "" && s.oneIn(40):
 			s.lacks[i] = v1alpha1.CopyBehind
+			s.silent[i] = s.oneIn(2)
 		case s.lacks[i] != "" && !s.lost(otherCopy(i)) && s.oneIn(10):
 			s.lacks[i] = ""
 		}
@@ -205,7 +213,7 @@ func (s *nodeLosses) runDrill(tick int) {
 				s.seen["drill with an empty member"]++
 			}
 		}
-		s.experiment(anyRole, named(pods...), count(int32(len(pods))), func(e *v1alpha1.ChaosExperiment) {
+		s.experiment(anyRole, named(pods...), count(int32(len(pods))), s.randomFault, func(e *v1alpha1.ChaosExperiment) {
 			e.UID = types.UID(fmt.Sprint("drill-", tick))
 		})
 	}
@@ -217,11 +225,17 @@ func (s *nodeLosses) runDrill(tick int) {
 		before[i] = s.faulted(i)
 	}
 	s.chaos("lag")
+	s.countRejection(s.lag())
+	s.checkKills(tick)
 	for i := range before {
+		if s.faulted(i) && !s.lost(i) {
+			s.checkYields(tick)
+		}
 		switch other := otherCopy(i); {
 		case !s.faulted(i):
 		case !before[i]:
 			s.seen["fault"]++
+			s.checkNeeds(tick, i)
 			require.True(s, s.couldTakeOver(other), "tick %d: pg-%d is the last copy", tick, i)
 			if s.votes(i) && s.keepsQuorum {
 				s.seen["fault on a voter"]++
@@ -253,8 +267,16 @@ func (s *nodeLosses) runResize(tick int) {
 		r := s.node(i).reply.Instances[0].Resources
 		cpu[i], memory[i] = r.CpuMillicores, r.MemoryLimitBytes
 	}
+	waiting := !lifecycle.ResizeInProgress(s.resized("grow"))
 	s.resizeTurn("grow")
 	z := s.resized("grow")
+	if waiting && s.underMaintenance() {
+		s.seen["resize during maintenance"]++
+		for _, x := range z.Status.Targets {
+			decreases := x.State != v1alpha1.TargetPending && x.State != v1alpha1.TargetSkipped && !lifecycle.Grows(z, &x)
+			require.False(s, decreases && lifecycle.ResizeInProgress(z), "tick %d: %s shrinks during a %s", tick, x.Pod, s.maintenance)
+		}
+	}
 	for i := range shardedPods {
 		survivor := !s.lost(i) && s.lost(otherCopy(i))
 		switch r := s.node(i).reply.Instances[0].Resources; {

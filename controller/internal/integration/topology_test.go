@@ -56,8 +56,8 @@ func (w *world) machine(i int) *agentpb.StatusReply {
 	reply := &agentpb.StatusReply{
 		NodeName: node,
 		Nodes: []*agentpb.NumaNode{
-			{Id: 0, Cpus: "0-3,8-11", TotalBytes: 8 << 30, Distances: []int32{10, 21}},
-			{Id: 1, Cpus: "4-7,12-15", TotalBytes: 8 << 30, Distances: []int32{21, 10}},
+			{Id: 0, Cpus: "0-3,8-11", TotalBytes: 8 << 30, RoomBytes: 8 << 30, Distances: []int32{10, 21}},
+			{Id: 1, Cpus: "4-7,12-15", TotalBytes: 8 << 30, RoomBytes: 8 << 30, Distances: []int32{21, 10}},
 		},
 		Instances: []*agentpb.Instance{{Id: "a", Resources: &agentpb.Resources{CpuMillicores: 1500, MemoryLimitBytes: 1 << 30, MemoryNodes: "1"}}},
 	}
@@ -169,7 +169,6 @@ func TestMemoryThatOtherPodsUseIsNotPublishedAsFree(t *testing.T) {
 	nodes[0].RoomBytes = 0
 	w.publish(topologyEvery)
 	require.Equal(t, "0", w.free("n0")["node-0 memory"], "full of what others use")
-	require.Equal(t, "8Gi", w.free("n1")["node-0 memory"], "an older agent does not say what room there is")
 }
 
 func TestCPUsThatAreKeptForTheSystemAreNotPublishedAsFree(t *testing.T) {
@@ -290,7 +289,7 @@ func TestTopologiesOfNodesThatAreGoneAreDeleted(t *testing.T) {
 	w.publish(0)
 	require.NoError(t, w.kube.Delete(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "agent-n0"}}))
 	delete(w.agents.nodes, "n0")
-	w.agents.nodes["n1"].reply.Nodes = nil // as an older agent has it
+	w.agents.nodes["n1"].reply.Nodes = nil
 	w.publish(topologySilence - time.Second)
 	require.NotNil(t, w.published("n0"))
 	w.publish(time.Second)

@@ -219,6 +219,7 @@ func TestPeerSelectionRequiresListPermission(t *testing.T) {
 func TestNodeFaultRequiresPermissionForAllDatabases(t *testing.T) {
 	w := nodeWorld(t)
 	e := w.unwritten(ofNode(restart()))
+	createdBy("root")(e) // as the other webhook records the request that is allowed
 	template := &v1alpha1.ChaosTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "t"}, Spec: v1alpha1.ChaosTemplateSpec{
 		Experiment: v1alpha1.TemplateExperiment{Fault: restart(), Duration: metav1.Duration{Duration: time.Minute}},
 	}}

@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/faults"
-	"github.com/mooring-dev/mooring/controller/internal/fixture"
 	"github.com/mooring-dev/mooring/controller/internal/leader"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -31,9 +30,11 @@ func twoClusters(t *testing.T, steps ...v1alpha1.WorkflowStep) *world {
 	p := w.pod(2)
 	p.Labels["cluster"] = "ledger"
 	w.update(p)
-	primary := fixture.Pod(3) // a replica target needs a recognizable primary
+	w.addMember(3) // a replica target needs a recognizable primary
+	w.instance(3).Configured = configuredAs(0)
+	primary := w.pod(3)
 	primary.Labels["cluster"], primary.Labels["role"] = "ledger", "primary"
-	require.NoError(t, w.kube.Create(t.Context(), primary))
+	w.update(primary)
 	w.workflow(steps, func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments[0].Cluster = "ledger" })
 	return w
 }

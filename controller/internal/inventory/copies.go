@@ -81,7 +81,7 @@ func currentReport(p *v1alpha1.DatabasePolicy, a *agentpb.Active, now time.Time)
 	return a
 }
 
-// reportedCopy returns what a server says about its own copy, or "". Older agents report only the role and the lag.
+// reportedCopy returns what a server says about its own copy, or "". If it names no state, its role and lag decide.
 func reportedCopy(a *agentpb.Active) v1alpha1.CopyState {
 	switch said := v1alpha1.CopyState(a.GetCopy()); {
 	case a == nil:
@@ -109,6 +109,7 @@ func judgeCopies(p *v1alpha1.DatabasePolicy, all []Member) {
 	}
 	for key, members := range byShardKey(all) {
 		if key.shard != "" {
+			compareWithPrimary(members)
 			judgeShard(p, members, stored)
 		}
 		judgeZones(members, stored)
@@ -164,6 +165,8 @@ func judgeShard(p *v1alpha1.DatabasePolicy, shard []*Member, stored map[string]s
 		last := byName[was.primary]
 		orphaned := len(primaries) == 0 && was.primary != "" && (last == nil || last.Unavailable())
 		switch judged[i] = m.Copy; {
+		case !m.Unavailable() && m.isVacantPrimary() && len(primaries) > 0:
+			judged[i] = v1alpha1.CopyEmpty // it has lost its data, and with that its place as a replica
 		case m.Unavailable(), m.Copy == v1alpha1.CopyNoData:
 		case split:
 			judged[i] = v1alpha1.CopyDiverged
@@ -180,12 +183,17 @@ func judgeShard(p *v1alpha1.DatabasePolicy, shard []*Member, stored map[string]s
 	}
 }
 
+// isVacantPrimary reports whether a server calls itself a primary but is responsible for no data, as one without slots.
+func (m *Member) isVacantPrimary() bool {
+	return m.report.GetRole() == state.RolePrimary && reportedCopy(m.report) == v1alpha1.CopyNoData
+}
+
 // primariesOf returns the serving members that report that they are primaries, or else those that are labeled so.
 func primariesOf(shard []*Member) []*Member {
 	var reported, labeled []*Member
 	for _, m := range shard {
 		switch {
-		case m.Unavailable(), m.Copy == v1alpha1.CopyNoData:
+		case m.Unavailable(), m.Copy == v1alpha1.CopyNoData, m.isVacantPrimary():
 		case m.report.GetRole() == state.RolePrimary:
 			reported = append(reported, m)
 		case m.Role == v1alpha1.Primary:

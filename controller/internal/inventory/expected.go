@@ -9,9 +9,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
@@ -50,21 +52,58 @@ func (inv *Inventory) expects(
 
 // statefulSetWants reports whether a member's StatefulSet will recreate its pod.
 func (inv *Inventory) statefulSetWants(ctx context.Context, namespace string, x v1alpha1.ShardMember) (bool, error) {
-	ordinal, err := strconv.ParseInt(strings.TrimPrefix(x.Pod, x.StatefulSet+"-"), 10, 64)
+	ordinal, err := ordinalOf(x.Pod, x.StatefulSet)
 	if err != nil {
-		return false, fmt.Errorf("read the ordinal of pod %q: %w", x.Pod, err)
+		return false, err
 	}
-	set := &unstructured.Unstructured{}
-	set.SetAPIVersion("apps/v1")
-	set.SetKind("StatefulSet")
-	err = inv.kube.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: x.StatefulSet}, set)
-	if apierrors.IsNotFound(err) {
-		return false, nil
-	}
+	set, err := inv.statefulSet(ctx, namespace, x.StatefulSet)
 	if err != nil {
-		return false, fmt.Errorf("read StatefulSet %q: %w", x.StatefulSet, err)
+		return false, client.IgnoreNotFound(err)
 	}
-	first, _, _ := unstructured.NestedInt64(set.Object, "spec", "ordinals", "start")
-	replicas, _, _ := unstructured.NestedInt64(set.Object, "spec", "replicas")
-	return set.GetDeletionTimestamp() == nil && ordinal >= first && ordinal < first+replicas, nil
+	first := set.Spec.Ordinals.Start
+	return set.DeletionTimestamp == nil && ordinal >= first && ordinal < first+set.Spec.Replicas, nil
+}
+
+func ordinalOf(pod, set string) (int64, error) {
+	ordinal, err := strconv.ParseInt(strings.TrimPrefix(pod, set+"-"), 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("read the ordinal of pod %q: %w", pod, err)
+	}
+	return ordinal, nil
+}
+
+// statefulSet has the fields that the controller reads, so that it need not link the API group.
+type statefulSet struct {
+	metav1.ObjectMeta `json:"metadata"`
+
+	Spec struct {
+		Replicas int64 `json:"replicas"`
+		Ordinals struct {
+			Start int64 `json:"start"`
+		} `json:"ordinals"`
+		UpdateStrategy struct {
+			Type          string `json:"type"`
+			RollingUpdate struct {
+				Partition int64 `json:"partition"`
+			} `json:"rollingUpdate"`
+		} `json:"updateStrategy"`
+	} `json:"spec"`
+	Status struct {
+		UpdateRevision string `json:"updateRevision"`
+	} `json:"status"`
+}
+
+// statefulSet reads from the API server, because the controller does not watch StatefulSets.
+func (inv *Inventory) statefulSet(ctx context.Context, namespace, name string) (*statefulSet, error) {
+	o := &unstructured.Unstructured{}
+	o.SetAPIVersion("apps/v1")
+	o.SetKind("StatefulSet")
+	if err := inv.kube.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, o); err != nil {
+		return nil, fmt.Errorf("read StatefulSet %q: %w", name, err)
+	}
+	set := &statefulSet{}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, set); err != nil {
+		return nil, fmt.Errorf("decode StatefulSet %q: %w", name, err)
+	}
+	return set, nil
 }

@@ -30,15 +30,11 @@ const HistoryTimedOut = "the agent did not reply in time"
 
 // History returns an agent's measurements of an instance. Connections from peers do not count as clients.
 func (inv *Inventory) History(ctx context.Context, node, instance string, from, to time.Time, peers ...string) report.Memory {
-	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
-	defer cancel()
 	if to.Sub(from) > maxHistory {
 		from = to.Add(-maxHistory)
 	}
-	h, err := inv.agents.History(ctx, node, &agentpb.HistoryRequest{Instance: instance, Since: timestamppb.New(from), Until: timestamppb.New(to)})
+	h, err := inv.history(ctx, node, instance, from, to)
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return report.Memory{Missing: "the agent is too old to provide measurements: upgrade it"}
 	case status.Code(err) == codes.DeadlineExceeded:
 		return report.Memory{Missing: HistoryTimedOut}
 	case err != nil:
@@ -55,9 +51,16 @@ func (inv *Inventory) History(ctx context.Context, node, instance string, from, 
 		m.Roles = append(m.Roles, t)
 	}
 	for _, f := range h.GetFindings() {
-		m.Findings = append(m.Findings, report.Finding{Severity: kube.Clip(f.GetSeverity()), Title: f.GetTitle(), Evidence: f.GetEvidence(), Next: f.GetNext()})
+		found := report.Finding{Severity: kube.Clip(f.GetSeverity()), Title: f.GetTitle(), Evidence: f.GetEvidence(), Next: f.GetNext()}
+		m.Findings = append(m.Findings, report.Diagnosed{Finding: found, Since: f.GetSince().AsTime()})
 	}
 	return m
+}
+
+func (inv *Inventory) history(ctx context.Context, node, instance string, from, to time.Time) (*agentpb.HistoryReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	return inv.agents.History(ctx, node, &agentpb.HistoryRequest{Instance: instance, Since: timestamppb.New(from), Until: timestamppb.New(to)})
 }
 
 // WatchPromotion has a member's agent time a promotion that happens within d. After a failure, reports are only

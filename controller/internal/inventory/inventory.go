@@ -35,11 +35,13 @@ type Inventory struct {
 	place  AgentLocation
 	// verdicts has a State for each pod that other nodes are checking, by UID.
 	verdicts sync.Map
+	clients  clientTracker
+	nodes    *nodeReader
 }
 
 // New returns an Inventory that finds the agents' pods at place.
 func New(c *kube.Client, agents Agents, place AgentLocation) *Inventory {
-	return &Inventory{kube: c, agents: agents, place: place}
+	return &Inventory{kube: c, agents: agents, place: place, nodes: &nodeReader{kube: c}}
 }
 
 // Member is a pod that a policy matches.
@@ -80,6 +82,18 @@ type Member struct {
 	// report is the probe's current result, or nil. reported is true once a report has said anything about the copy.
 	report   *agentpb.Active
 	reported bool
+
+	// Acknowledges is whether the member counts toward its primary's CommitRule. It is nil if that is unknown.
+	Acknowledges *bool
+	// Contradicted is true if the primary shows that the member is out of sync. Stale is true if that has already lasted
+	// for state.MaxCopyLag.
+	Contradicted, Stale bool
+	// confirmed is true if the primary shows that the member has its data.
+	confirmed bool
+	// unidentified is CommitRule.Unidentified of a primary.
+	unidentified int
+	// configured is what the server's files say, or nil.
+	configured *agentpb.Configured
 }
 
 // Unavailable reports whether the member is unready, unresponsive, lost or detached from its Galera cluster.

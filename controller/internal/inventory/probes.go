@@ -25,17 +25,22 @@ func (inv *Inventory) AddProbeResults(p *v1alpha1.DatabasePolicy, all []Member) 
 			m.Unresponsive = m.State.Reason
 		}
 		s, err := inv.StatusOf(m.Pod.Spec.NodeName)
-		if err != nil || p.Spec.Probe == nil {
+		if err != nil {
 			continue
 		}
 		for _, in := range s.GetInstances() {
-			if in.GetPodUid() == string(m.Pod.UID) && in.GetPolicy() == p.Namespace+"/"+p.Name {
-				role, silent := probeResult(in.GetActive(), s.GetTime().AsTime())
-				m.ReportedRole, m.Unresponsive = role, cmp.Or(silent, m.Unresponsive)
-				m.MultiPrimary, m.Detached = galeraState(in.GetActive())
-				m.replication, m.ports = in.GetActive().GetReplication(), in.GetPorts()
-				m.report = currentReport(p, in.GetActive(), s.GetTime().AsTime())
+			if in.GetPodUid() != string(m.Pod.UID) || in.GetPolicy() != p.Namespace+"/"+p.Name {
+				continue
 			}
+			m.configured = in.GetConfigured()
+			if p.Spec.Probe == nil {
+				continue
+			}
+			role, silent := probeResult(in.GetActive(), s.GetTime().AsTime())
+			m.ReportedRole, m.Unresponsive = role, cmp.Or(silent, m.Unresponsive)
+			m.MultiPrimary, m.Detached = galeraState(in.GetActive())
+			m.replication, m.ports = in.GetActive().GetReplication(), in.GetPorts()
+			m.report = currentReport(p, in.GetActive(), s.GetTime().AsTime())
 		}
 		m.Role = cmp.Or(m.Role, m.ReportedRole)
 	}

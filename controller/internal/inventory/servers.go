@@ -30,6 +30,8 @@ type Server struct {
 	// Instance is nil if the agent is unavailable or finds no server.
 	Instance *agentpb.Instance
 	State    State
+	// doubt is the result of ClientDoubt.
+	doubt *agentpb.Verdict
 	// link is nil unless the pod's policy or labels make it a gateway.
 	link *GatewayLink
 }
@@ -37,6 +39,14 @@ type Server struct {
 // Gateway reports whether the server is a pooler or router.
 func (s Server) Gateway() bool {
 	return state.Engine(s.Instance.GetEngine()).Gateway() || s.Instance == nil && s.link != nil
+}
+
+// Doubted corrects the agent's verdict about the present, which cannot tell why clients have left.
+func (s Server) Doubted(v *agentpb.Verdict) *agentpb.Verdict {
+	if s.doubt != nil && v.GetValue() == agentpb.VerdictHealthy {
+		return s.doubt
+	}
+	return v
 }
 
 // Servers lists the servers of a namespace, sorted by name. It also returns all pods of the namespace.
@@ -71,6 +81,7 @@ func (inv *Inventory) Servers(ctx context.Context, namespace string) ([]Server, 
 			if len(found) > 1 {
 				s.Name = s.Pod.Name + "/" + s.Instance.GetContainer()
 			}
+			s.doubt = inv.ClientDoubt(s.Pod, s.Instance)
 			all = append(all, s)
 		}
 	}

@@ -118,10 +118,13 @@ func (inv *Inventory) ShardStates(
 	for _, s := range p.Status.ShardStates {
 		before[shardKey{s.Cluster, s.Name}] = s
 	}
+	maintenance := inv.searchMaintenance(all, at)
+	maintenance.onlyMixed = true
 	var shards []v1alpha1.ShardStatus
 	for key, members := range rows {
 		if members = withoutExpired(members, at); len(members) > 0 {
 			s := v1alpha1.ShardStatus{Name: key.shard, Cluster: key.cluster, Members: members}
+			s.Maintenance = maintenance.stored(ctx, present[key], before[key].Maintenance)
 			summarize(p, &s, before[key], present[key], now)
 			shards = append(shards, s)
 		}
@@ -185,6 +188,7 @@ func summarize(p *v1alpha1.DatabasePolicy, s *v1alpha1.ShardStatus, was v1alpha1
 		primaries = primariesOf(present)
 	}
 	s.Primary, s.Since, s.Database, s.Failover = was.Primary, was.Since, was.Database, was.Failover
+	s.Commits = storedCommits(present, primaries)
 	if len(present) > 0 {
 		s.Database = present[0].Database
 	}

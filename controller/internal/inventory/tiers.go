@@ -117,7 +117,7 @@ func (inv *Inventory) askStores(ctx context.Context, node, instance string) *age
 	if err != nil {
 		return &agentpb.Stores{Error: fleet.Text(err)}
 	}
-	return cmp.Or(h.GetStores(), &agentpb.Stores{Error: "its agent is too old"})
+	return cmp.Or(h.GetStores(), &agentpb.Stores{Error: "its agent did not report them"})
 }
 
 // WithStores returns all, with the copies of like's database as the stores report them. An unhealthy store that has

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -17,26 +18,48 @@ func resolveUpstreams(cluster []*Member) {
 	if !slices.ContainsFunc(cluster, func(m *Member) bool { return m.replication.GetUpstream() != "" }) {
 		return
 	}
-	byHost := map[string][]*Member{}
-	for _, m := range cluster {
-		for _, host := range append(kube.AllPodIPs(m.Pod), m.Pod.Name) {
-			byHost[host] = append(byHost[host], m)
-		}
-	}
+	hosts := indexHosts(cluster)
 	for _, m := range cluster {
 		host, port, err := net.SplitHostPort(m.replication.GetUpstream())
 		if err != nil {
 			continue
 		}
-		// Pods on the host's network differ only in their ports.
-		isPort := func(n uint32) bool { return strconv.Itoa(int(n)) == port }
-		found := slices.DeleteFunc(slices.Clone(byHost[shortHost(host, m.Pod.Namespace)]), func(o *Member) bool {
-			return o == m || len(o.ports) > 0 && !slices.ContainsFunc(o.ports, isPort)
-		})
+		found := slices.DeleteFunc(hosts.at(host, port, m.Pod.Namespace), func(o *Member) bool { return o == m })
 		if len(found) == 1 {
 			m.Upstream = found[0].Pod.Name
 		}
 	}
+}
+
+// hostIndex has members by each of their IP addresses, and by the name of their pod.
+type hostIndex map[string][]*Member
+
+func indexHosts(members []*Member) hostIndex {
+	index := hostIndex{}
+	for _, m := range members {
+		for _, host := range append(kube.AllPodIPs(m.Pod), m.Pod.Name) {
+			index[host] = append(index[host], m)
+		}
+	}
+	return index
+}
+
+// at returns the members at an address. Pods on the host's network differ only in their ports. "0" is any port.
+func (index hostIndex) at(host, port, namespace string) []*Member {
+	isPort := func(n uint32) bool { return port == "0" || strconv.Itoa(int(n)) == port }
+	return slices.DeleteFunc(slices.Clone(index[shortHost(host, namespace)]), func(m *Member) bool {
+		return len(m.ports) > 0 && !slices.ContainsFunc(m.ports, isPort)
+	})
+}
+
+// standby returns the member that a primary's standby is, or nil. Operators name a standby after its pod.
+func (index hostIndex) standby(s *agentpb.Standby, namespace string) *Member {
+	for _, found := range [][]*Member{index[s.GetName()], index.at(s.GetHost(), fmt.Sprint(s.GetPort()), namespace)} {
+		if len(found) == 1 {
+			return found[0]
+		}
+	}
+	return nil
 }
 
 // shortHost reduces POD.SERVICE and POD.SERVICE.NAMESPACE.DOMAIN to the pod's name.

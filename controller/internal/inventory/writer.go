@@ -29,8 +29,6 @@ type LimitsWriter struct {
 	declared bool
 	// bypassed is true while the agent keeps limits that the pod's spec does not show.
 	bypassed bool
-	// agentTooOld is true if the agent would have to bypass the kubelet, and cannot.
-	agentTooOld bool
 }
 
 var declaredEffects = map[v1alpha1.OperatorReaction]operators.ResizeEffect{
@@ -63,15 +61,12 @@ func WriterOf(p *v1alpha1.DatabasePolicy, pod *corev1.Pod, agent *agentpb.Status
 	oldKubelet := agent.GetLimitsWriter() == "agent"
 	w.ByPolicy = settings.AllowAgent && (w.bypassed || w.Effect != operators.ResizeIgnored)
 	w.Agent = w.ByPolicy || oldKubelet
-	w.agentTooOld = w.ByPolicy && !oldKubelet && agent.GetKubeletBypass() == nil
 	return w
 }
 
 // Check rejects a writer that would harm the pod. risks are the reactions that the caller accepts.
 func (w LimitsWriter) Check(risks ...operators.ResizeEffect) *kube.Rejection {
 	switch {
-	case w.agentTooOld:
-		return kube.Reject("Rejected", "the agent of pod %q is too old for spec.resize.allowAgent: upgrade it", w.pod.Name)
 	case w.Agent:
 		return nil
 	case w.bypassed:

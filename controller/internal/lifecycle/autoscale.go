@@ -23,8 +23,8 @@ func Automatic(z *v1alpha1.InstanceResize) bool {
 	return owner != nil && owner.Kind == "DatabasePolicy" && z.Labels[AutoscaleLabel] != ""
 }
 
-// Reapplies reports whether a policy's spec.resize.reapply has caused a resize. Up to v0.6.0, the original resize was
-// its owner.
+// Reapplies reports whether a policy's spec.resize.reapply has caused a resize. A stored one can have the original
+// resize as its owner.
 func Reapplies(z *v1alpha1.InstanceResize) bool {
 	owner := metav1.GetControllerOfNoCopy(z)
 	return owner != nil && owner.APIVersion == v1alpha1.GroupVersion().String() && !Automatic(z) &&
@@ -37,14 +37,18 @@ func AutomaticGrowth(z *v1alpha1.InstanceResize) bool {
 	return Automatic(z) && z.Labels[AutoscaleLabel] == Grow && len(z.Spec.Target.Pods) == 1
 }
 
-// RestoreAnnotation marks automatic growth that gives a starting pod the stored size of its cluster.
+// RestoreAnnotation marks growth that gives a recreated pod its stored size, or that of its cluster.
 const RestoreAnnotation = "mooring.dev/autoscale-restore"
 
 // Restores reports whether a resize has RestoreAnnotation. It relies on no measurement, so it need not wait for a fault
 // on another pod, such as the one that its pod replaces.
 func Restores(z *v1alpha1.InstanceResize) bool {
-	return AutomaticGrowth(z) && z.Annotations[RestoreAnnotation] != ""
+	return (AutomaticGrowth(z) || Reapplies(z) && len(z.Spec.Target.Pods) == 1) && z.Annotations[RestoreAnnotation] != ""
 }
+
+// UnattendedGrowth reports whether the controller has created a resize to grow one pod, whose server may need the size
+// to start. The planner checks that it lowers no limit.
+func UnattendedGrowth(z *v1alpha1.InstanceResize) bool { return AutomaticGrowth(z) || Restores(z) }
 
 // RunsAlongside reports whether z need not wait for a resize that reapplies the size of another pod, whose server may
 // take long to start.
@@ -57,7 +61,7 @@ func ReappliesAtStart(z *v1alpha1.InstanceResize) bool {
 	return Reapplies(z) && len(z.Spec.Target.Pods) == 1 && len(z.Status.Targets) == 1 && z.Status.Targets[0].Down
 }
 
-// CacheAnnotation gives automatic growth with cache: Follow the desired cache size of its cluster, in bytes.
+// CacheAnnotation gives a resize that the controller creates with cache: Follow the desired cache size, in bytes.
 const CacheAnnotation = "mooring.dev/autoscale-cache"
 
 // ResizedCache returns the size that a resize gives a target's cache, or 0 if it leaves the cache alone.

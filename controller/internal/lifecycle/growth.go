@@ -32,7 +32,7 @@ func ResizeApplied(z *v1alpha1.InstanceResize) bool {
 }
 
 // IsGrowth reports whether a resize is known to lower no limit.
-func IsGrowth(z *v1alpha1.InstanceResize) bool { return AutomaticGrowth(z) || OnlyGrows(z) }
+func IsGrowth(z *v1alpha1.InstanceResize) bool { return UnattendedGrowth(z) || OnlyGrows(z) }
 
 // Overlap reports whether two resizes change the same resource.
 func Overlap(a, b *v1alpha1.InstanceResize) bool {

@@ -60,7 +60,7 @@ func (t *statusBuilder) concludeIsolation() (pending bool) {
 	case len(t.unenforced) > 0:
 		reason, message = "NotEnforced", message+", except: "+strings.Join(kube.ClipList(t.unenforced, 8), "; ")
 	case pending:
-		message += "; if this lasts, check the Applied condition and upgrade the agents"
+		message += "; if this lasts, check the Applied condition"
 	default:
 		status, reason = metav1.ConditionTrue, "Enforced"
 	}

@@ -179,7 +179,7 @@ func (rb *rebalancer) startOne(ctx context.Context, t *statusBuilder) (began *v1
 		why := "other moves were tried first"
 		switch {
 		case !m.GetNow():
-			why = cmp.Or(m.GetNotNow(), "the agent is too old")
+			why = cmp.Or(m.GetNotNow(), "the agent does not propose it now")
 		case asked < maxAttempts:
 			// Check against the cache first, which is cheap. AdmitMove repeats the check against the API
 			// server.

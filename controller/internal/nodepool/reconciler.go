@@ -169,8 +169,8 @@ func (r *Reconciler) count(ctx context.Context, t *statusBuilder, node string) e
 		t.behind = append(t.behind, fmt.Sprintf("%q: %s", node, cmp.Or(refused, "the agent has not applied the thresholds yet")))
 		return nil
 	case has.GetNodePool() != t.p.Name:
-		// An up-to-date agent also reaches this case briefly, until it sends its next status.
-		t.behind = append(t.behind, fmt.Sprintf("%q: the agent has not reported usage against the thresholds; it may be too old", node))
+		// This lasts until the agent sends its next status.
+		t.behind = append(t.behind, fmt.Sprintf("%q: the agent has not reported usage against the thresholds yet", node))
 		return nil
 	}
 	st.Applied++

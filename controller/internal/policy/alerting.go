@@ -2,7 +2,6 @@ package policy
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -35,17 +34,4 @@ func findingRulesOf(p *v1alpha1.DatabasePolicy) (rules []*agentpb.FindingRule) {
 		})
 	}
 	return rules
-}
-
-// hasAlerting reports whether an agent has the grades, objectives and finding rules. An older agent drops them.
-func hasAlerting(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	wanted := map[string]*agentpb.Declared{}
-	for _, d := range want.GetInstances() {
-		wanted[d.GetPodUid()] = d
-	}
-	return !slices.ContainsFunc(s.GetInstances(), func(in *agentpb.Instance) bool {
-		d := wanted[in.GetPodUid()]
-		return in.GetPolicy() != "" &&
-			(d.GetAlerting() != nil && in.GetAlerting() == nil || len(d.GetFindingRules()) > 0 && !in.GetFindingRules())
-	})
 }

@@ -38,7 +38,7 @@ func checkRules(p *v1alpha1.DatabasePolicy, pod *corev1.Pod, s *agentpb.StatusRe
 	case wire == state.WireRedis || tags && wire == state.WireMongoDB:
 		return kube.Reject(reason, "statements.auditRules need tables, and statements.tags SQL comments: remove what %s lacks", p.Spec.Engine)
 	case store == nil:
-		return kube.Reject(reason, "the agent on node %q is too old for audit rules and tags: upgrade it", pod.Spec.NodeName)
+		return kube.Reject(reason, "the agent on node %q has not reported whether it can store records", pod.Spec.NodeName)
 	case rules && !store.GetOk() && !capabilities["audit"].GetOk():
 		return kube.Reject(reason, "the matches of audit rules in pod %q are not stored: %s", pod.Name, store.GetDetail())
 	}

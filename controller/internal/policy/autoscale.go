@@ -2,7 +2,6 @@ package policy
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -20,15 +19,4 @@ func autoscaleOf(p *v1alpha1.DatabasePolicy) *agentpb.AutoscalePolicy {
 	a := cmp.Or(p.Spec.Autoscale, &v1alpha1.Autoscale{})
 	after, _ := a.ShrinkAfter.Or(defaultShrinkAfter) // the CRD rejects invalid values
 	return &agentpb.AutoscalePolicy{ShrinkAfter: durationpb.New(after), CacheFollows: a.Cache == v1alpha1.CacheFollow}
-}
-
-// hasAutoscale reports whether an agent has received the autoscale settings. An older agent drops them.
-func hasAutoscale(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	wanted := map[string]bool{}
-	for _, d := range want.GetInstances() {
-		wanted[d.GetPodUid()] = d.GetAutoscale() != nil
-	}
-	return !slices.ContainsFunc(s.GetInstances(), func(in *agentpb.Instance) bool {
-		return wanted[in.GetPodUid()] && in.GetAutoscale() == nil
-	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
@@ -43,8 +44,12 @@ func (sy *Syncer) Declarations(ctx context.Context, node string) (*agentpb.Polic
 		if p := inventory.PolicyOf(all, pod); p != nil {
 			out.Instances = append(out.Instances, declared(p, pod))
 			byPod[string(pod.UID)] = p
+		} else {
+			addUndeclared(out, all, pod)
 		}
 	}
+	slices.Sort(out.UnmatchedPods)
+	slices.SortFunc(out.Conflicts, func(a, b *agentpb.PodPolicies) int { return cmp.Compare(a.GetPodUid(), b.GetPodUid()) })
 	slices.SortFunc(out.Instances, func(a, b *agentpb.Declared) int {
 		return cmp.Or(cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetPod(), b.GetPod()))
 	})
@@ -139,6 +144,9 @@ func digest(p *agentpb.Policy) string {
 	for _, g := range p.GetGateways() {
 		_ = e.Encode(g)
 	}
+	for _, c := range p.GetConflicts() {
+		_ = e.Encode(c)
+	}
 	for _, d := range p.GetInstances() {
 		if limits := d.GetLimits(); limits != nil {
 			_ = e.Encode(limits)
@@ -164,6 +172,12 @@ func digest(p *agentpb.Policy) string {
 			content = append(content, fmt.Sprint(s.GetDigestsOff(), s.GetTop(), s.GetNoText(), s.GetSlow().AsDuration()), strings.Join(s.GetAudit(), ","))
 			if s.GetFoldNumberedTables() {
 				content = append(content, "fold")
+			}
+			omitted := []bool{
+				s.GetTopOmitted(), s.GetSlowOmitted(), s.GetTextOmitted(), s.GetAuditOmitted(), s.GetFoldNumberedTablesOmitted(),
+			}
+			if slices.Contains(omitted, true) {
+				content = append(content, fmt.Sprint("omitted ", omitted))
 			}
 			if s.GetKeepAgentAudit() {
 				content = append(content, "keep audit")
@@ -211,7 +225,7 @@ func digest(p *agentpb.Policy) string {
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-// Defaults of StatementsSpec, in case the API server has not applied them.
+// Defaults of StatementsSpec, for an agent that does not know which fields are omitted.
 const (
 	defaultTop  = 100
 	defaultSlow = 100 * time.Millisecond
@@ -221,9 +235,15 @@ func statementsOf(s *v1alpha1.StatementsSpec) *agentpb.StatementsPolicy {
 	if s == nil {
 		return nil
 	}
-	out := &agentpb.StatementsPolicy{Top: defaultTop, Slow: durationpb.New(defaultSlow), NoText: s.Text == v1alpha1.TextOff, TlsText: s.TLSText}
-	out.FoldNumberedTables = s.FoldNumberedTables
-	out.TlsTextByDefault = !s.TLSTextOff
+	out := &agentpb.StatementsPolicy{Top: defaultTop, Slow: durationpb.New(defaultSlow), NoText: s.Text == v1alpha1.TextOff}
+	out.TopOmitted = s.Top == nil
+	out.SlowOmitted = s.SlowThreshold == nil
+	out.TextOmitted = s.Text == ""
+	out.AuditOmitted = s.Audit == nil
+	out.FoldNumberedTablesOmitted = s.FoldNumberedTables == nil
+	out.FoldNumberedTables = ptr.Deref(s.FoldNumberedTables, false)
+	out.TlsText = ptr.Deref(s.TLSText, false)
+	out.TlsTextByDefault = ptr.Deref(s.TLSText, true)
 	out.KeepAgentAudit = s.KeepAgentAudit
 	out.AuditRules = auditRulesOf(s.AuditRules)
 	if s.Tags != nil {

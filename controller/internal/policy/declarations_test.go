@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 
 func TestStatementPolicyConversion(t *testing.T) {
 	require.Nil(t, statementsOf(nil), "then the agents' flags decide")
-	require.False(t, statementsOf(&v1alpha1.StatementsSpec{TLSTextOff: true}).GetTlsTextByDefault())
+	require.False(t, statementsOf(&v1alpha1.StatementsSpec{TLSText: new(false)}).GetTlsTextByDefault())
 	yes, no, none, below, few := true, false, int32(0), int32(-3), int32(7)
 	usual := durationpb.New(100 * time.Millisecond)
 	for name, c := range map[string]struct {
@@ -29,13 +30,18 @@ func TestStatementPolicyConversion(t *testing.T) {
 		"no top":            {v1alpha1.StatementsSpec{Top: &none}, &agentpb.StatementsPolicy{Slow: usual}},
 		"a top below none":  {v1alpha1.StatementsSpec{Top: &below}, &agentpb.StatementsPolicy{Slow: usual}},
 		"no texts":          {v1alpha1.StatementsSpec{Text: v1alpha1.TextOff}, &agentpb.StatementsPolicy{Top: 100, NoText: true, Slow: usual}},
-		"inside TLS":        {v1alpha1.StatementsSpec{TLSText: true}, &agentpb.StatementsPolicy{Top: 100, Slow: usual, TlsText: true}},
+		"inside TLS":        {v1alpha1.StatementsSpec{TLSText: new(true)}, &agentpb.StatementsPolicy{Top: 100, Slow: usual, TlsText: true}},
 		"nothing is slow":   {v1alpha1.StatementsSpec{SlowThreshold: &metav1.Duration{}}, &agentpb.StatementsPolicy{Top: 100, Slow: durationpb.New(0)}},
 		"audit, in order":   {v1alpha1.StatementsSpec{Audit: []v1alpha1.AuditClass{"session", "ddl"}}, &agentpb.StatementsPolicy{Top: 100, Slow: usual, Audit: []string{"ddl", "session"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := statementsOf(&c.spec)
 			c.want.TlsTextByDefault = true
+			c.want.TopOmitted = !strings.Contains(name, "top") && name != "digests"
+			c.want.SlowOmitted = name != "nothing is slow"
+			c.want.TextOmitted = name != "no texts" && name != "digests"
+			c.want.AuditOmitted = name != "audit, in order"
+			c.want.FoldNumberedTablesOmitted = true
 			require.True(t, proto.Equal(c.want, got), "%v", got)
 		})
 	}
@@ -123,12 +129,4 @@ func TestAuditGapsUnderTLS(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestFoldingIsResentToAnAgentThatDroppedIt(t *testing.T) {
-	want := &agentpb.Policy{Instances: []*agentpb.Declared{{PodUid: "a", Statements: statementsOf(&v1alpha1.StatementsSpec{FoldNumberedTables: true})}}}
-	status := &agentpb.StatusReply{Instances: []*agentpb.Instance{{PodUid: "a"}, {PodUid: "b"}}}
-	require.False(t, hasFolding(status, want))
-	status.Instances[0].FoldNumberedTables = true
-	require.True(t, hasFolding(status, want))
 }

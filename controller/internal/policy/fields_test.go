@@ -28,7 +28,7 @@ func TestEveryFieldOfAPolicyIsSent(t *testing.T) {
 		p := &v1alpha1.DatabasePolicy{Spec: *spec}
 		return []any{declared(p, primary), declared(p, replica)}
 	}, compat.Ignored{
-		"": "Selector Database ShardLabel Chaos Resize Volume", "Autoscale": "Mode CPU Memory Volume EvictKeys TimeZone Schedule",
+		"": "Selector Database ShardLabel Chaos Resize Volume", "Autoscale": "Mode CPU Memory Volume EvictKeys TimeZone Schedule AcceptRisks",
 		"Inspection": "MaxBackupAge RackLabel CityLabel",
 	})
 }
@@ -47,5 +47,5 @@ func TestEveryFieldOfAPoolIsSent(t *testing.T) {
 // The controller does not send a policy to an agent that already reports its digest.
 func TestEveryFieldChangesTheDigest(t *testing.T) {
 	compat.UsesEveryField(t, compat.Filled[agentpb.Policy](), func(p *agentpb.Policy) any { return digest(p) },
-		compat.Ignored{"": "Digest"})
+		compat.Ignored{"": "Digest UnmatchedPods"})
 }

@@ -48,21 +48,13 @@ func TestAFindingHasOneEventAtEachEnd(t *testing.T) {
 	require.Empty(t, report(ended))
 }
 
-func TestAnObjectiveIsResentUntilTheAgentHasIt(t *testing.T) {
+func TestAnObjectiveIsDeclared(t *testing.T) {
 	p := fixture.Policy()
 	require.Nil(t, alertingOf(p))
 	p.Spec.Objective = &v1alpha1.LatencyObjective{Latency: "250us", Target: "99.95%"}
 	d := declared(p, fixture.Pod(0))
 	require.Equal(t, 250*time.Microsecond, d.Alerting.Latency.AsDuration())
 	require.Equal(t, 0.9995, d.Alerting.Target)
-
-	want := &agentpb.Policy{Instances: []*agentpb.Declared{d}}
-	s := &agentpb.StatusReply{Instances: []*agentpb.Instance{{PodUid: d.PodUid, Policy: d.Policy}}}
-	require.False(t, hasAlerting(s, want))
-	s.Instances[0].Alerting = d.Alerting
-	require.True(t, hasAlerting(s, want))
-	d.FindingRules = []*agentpb.FindingRule{{}}
-	require.False(t, hasAlerting(s, want))
 }
 
 func TestALargePolicyListsItsWorstInstances(t *testing.T) {

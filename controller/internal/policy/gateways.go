@@ -108,19 +108,6 @@ func (sy *Syncer) gatewayTexts(
 	return out, nil
 }
 
-// hasGatewayTexts reports whether an agent has received what its gateways must hide. An older agent drops that.
-func hasGatewayTexts(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	for _, g := range want.GetGateways() {
-		for _, in := range s.GetInstances() {
-			samePod := in.GetNamespace() == g.GetNamespace() && in.GetPod() == g.GetPod()
-			if samePod && state.Engine(in.GetEngine()).Gateway() && !in.GetGatewayTexts() {
-				return false
-			}
-		}
-	}
-	return true
-}
-
 // checkGatewayLink rejects the policy of a gateway that names a database that does not exist.
 func (r *Reconciler) checkGatewayLink(
 	ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy,

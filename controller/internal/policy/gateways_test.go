@@ -25,7 +25,7 @@ func TestAGatewayHidesWhatItsDatabasesHide(t *testing.T) {
 		}}
 	}
 	noText, noDigests := &v1alpha1.StatementsSpec{Text: v1alpha1.TextOff}, &v1alpha1.StatementsSpec{Digests: new(false)}
-	noTLS := &v1alpha1.StatementsSpec{TLSTextOff: true}
+	noTLS := &v1alpha1.StatementsSpec{TLSText: new(false)}
 	open := func(app string) v1alpha1.DatabasePolicy { return policy(app, "mysql", "", &v1alpha1.StatementsSpec{}) }
 	secret := func(app string) v1alpha1.DatabasePolicy { return policy(app, "mysql", "", noText) }
 	proxyOf := func(database string) v1alpha1.DatabasePolicy { return policy("proxy", "mysql-gateway", database, nil) }
@@ -55,14 +55,6 @@ func TestAGatewayHidesWhatItsDatabasesHide(t *testing.T) {
 		got := namespaceView{c.policies, pods}.textsOf(c.gateway)
 		assert.Equal(t, []bool{c.noText, c.digestsOff}, []bool{got.GetNoText(), got.GetDigestsOff()}, name)
 	}
-}
-
-func TestGatewayTextsAreSentAgainAfterAnUpgrade(t *testing.T) {
-	want := &agentpb.Policy{Gateways: []*agentpb.GatewayTexts{{Pod: "pooler"}}}
-	s := &agentpb.StatusReply{Instances: []*agentpb.Instance{{Pod: "pooler", Engine: "pgbouncer"}, {Engine: "mongos"}}}
-	assert.False(t, hasGatewayTexts(s, want))
-	s.Instances[0].GatewayTexts = true
-	assert.True(t, hasGatewayTexts(s, want))
 }
 
 func TestWitnessesUseTheClientPortOfAGateway(t *testing.T) {

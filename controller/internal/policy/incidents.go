@@ -62,11 +62,11 @@ func openIncident(all []v1alpha1.Incident, pod, kind string) *v1alpha1.Incident 
 }
 
 // recordIncidents updates the incidents and the health in a status that has a row for each of own, and returns when
-// to check again. A member is down until a pod of that name is up, or none exists. uncopied is the result of
-// copyIncidents.
+// to check again. A member is down until a pod of that name is up, or none exists. found has the incidents of
+// copies and routes, by pod.
 func recordIncidents(
 	p *v1alpha1.DatabasePolicy, own []inventory.Member, lives map[types.UID]verdict,
-	uncopied map[string]*v1alpha1.Incident, now time.Time,
+	now time.Time, found ...map[string]*v1alpha1.Incident,
 ) time.Duration {
 	st, continues := &p.Status, map[[2]string]bool{}
 	record := func(row *v1alpha1.InstanceStatus, was, is *v1alpha1.Incident) {
@@ -81,8 +81,18 @@ func recordIncidents(
 	}
 	for i, m := range own {
 		row := &st.Instances[i]
-		if is := uncopied[row.Pod]; is != nil {
-			record(row, openIncident(st.Incidents, row.Pod, KindNoSpareCopy), is)
+		for _, byPod := range found {
+			is := byPod[row.Pod]
+			if is == nil {
+				continue
+			}
+
+			was := openIncident(st.Incidents, row.Pod, is.Kind)
+			if was != nil && is.Kind == v1alpha1.KindUnreachable {
+				is.Since = was.Since
+				*was = *is
+			}
+			record(row, was, is)
 		}
 		was, is := openIncident(st.Incidents, row.Pod, KindMemberDown), incidentOf(m.Pod, lives[m.Pod.UID])
 		switch {

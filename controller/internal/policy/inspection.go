@@ -2,7 +2,6 @@ package policy
 
 import (
 	"cmp"
-	"slices"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 	corev1 "k8s.io/api/core/v1"
@@ -63,18 +62,4 @@ func alertThresholdsOf(a *v1alpha1.AlertThresholds) *agentpb.AlertThresholds {
 		Cpu: share(a.CPUPercent), Throttled: share(a.ThrottledPercent),
 		Memory: share(a.MemoryPercent), Connections: share(a.ConnectionsPercent),
 	}
-}
-
-// hasInspection reports whether an agent has the settings of inspections and the alert thresholds. An older agent
-// drops them.
-func hasInspection(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	wanted := map[string]*agentpb.Declared{}
-	for _, d := range want.GetInstances() {
-		wanted[d.GetPodUid()] = d
-	}
-	return !slices.ContainsFunc(s.GetInstances(), func(in *agentpb.Instance) bool {
-		d := wanted[in.GetPodUid()]
-		lacksThresholds := d.GetAlerting().GetThresholds() != nil && in.GetAlerting().GetThresholds() == nil
-		return in.GetPolicy() != "" && (lacksThresholds || d.GetInspection() != nil && !in.GetInspectionPolicy())
-	})
 }

@@ -39,16 +39,6 @@ func (sy *Syncer) isolationOf(
 	return rules, err
 }
 
-// hasIsolation reports whether an agent has received the limits and the pool's settings. An older agent drops them.
-func hasIsolation(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	limits := map[string]*agentpb.IOLimits{}
-	for _, d := range want.GetInstances() {
-		limits[d.GetPodUid()] = d.GetLimits()
-	}
-	lacks := func(in *agentpb.Instance) bool { return !hasLimits(in, limits[in.GetPodUid()]) }
-	return s.GetIsolationPool() == want.GetIsolation().GetNodePool() && !slices.ContainsFunc(s.GetInstances(), lacks)
-}
-
 func hasLimits(in *agentpb.Instance, l *agentpb.IOLimits) bool {
 	want := state.IOLimits{
 		ReadIOPS: l.GetReadIops(), WriteIOPS: l.GetWriteIops(),
@@ -89,8 +79,8 @@ func (r *Reconciler) describeIsolation(p *v1alpha1.DatabasePolicy, own []invento
 	case len(problems) > 0:
 		set(metav1.ConditionFalse, "NotEnforced", strings.Join(kube.ClipList(problems, 8), "; "))
 	case len(pending) > 0:
-		set(metav1.ConditionFalse, reasonNotToldYet, "the limits are not applied yet; a change needs a running server "+
-			"and a current agent, and waits for faults and resizes: "+strings.Join(kube.ClipList(pending, 8), ", "))
+		set(metav1.ConditionFalse, reasonNotToldYet, "the limits are not applied yet; a change needs a running server, "+
+			"and waits for faults and resizes: "+strings.Join(kube.ClipList(pending, 8), ", "))
 	case limits != nil:
 		set(metav1.ConditionTrue, "Enforced", fmt.Sprintf("the limits are enforced on all %d instances", len(own)))
 	default:

@@ -22,8 +22,6 @@ const (
 	nodeCheckInterval = 3 * time.Second
 	// After lastingSymptom, a member that is not suspected is checked at slowCheckInterval.
 	lastingSymptom, slowCheckInterval = 5 * time.Minute, time.Minute
-	// olderAgentInterval applies to a MySQL server that counts each check by an older agent as a connection error.
-	olderAgentInterval = time.Hour
 	// timerSlack is how early a check may run.
 	timerSlack = time.Second
 	// handshakeBackoff multiplies the pause between MySQL handshakes, of which a witness makes only a few.
@@ -82,8 +80,8 @@ type episode struct {
 	verdict verdict
 	// checked is the start of the last check, and failed that of the first in a row that did not reach the server.
 	began, checked, failed time.Time
-	// asking is true during a check. costly is true if the server counted the last one as an error.
-	asking, costly bool
+	// asking is true during a check.
+	asking         bool
 	nextHandshake  time.Time
 	handshakePause time.Duration
 }
@@ -181,8 +179,6 @@ func (r *record) note(o observation, now time.Time) bool {
 func (e *episode) nextCheck() time.Time {
 	interval := checkInterval
 	switch v := e.verdict; {
-	case e.costly && !v.suspected:
-		interval = olderAgentInterval
 	case v.NodeLost && !v.Down && !v.unconfirmed:
 		interval = nodeCheckInterval
 	case !v.suspected && e.checked.Sub(e.began) > lastingSymptom:
@@ -234,7 +230,6 @@ func (lv *Liveness) conclude(q question, t testimony) bool {
 	if q.record.episode != e || q.symptom != e.symptom {
 		return false // the answers are outdated
 	}
-	e.costly = t.olderAgent && q.wire == state.WireMySQL
 	e.verdict = q.record.judge(q, t)
 	lv.inventory.SetVerdict(q.pod.UID, e.verdict.State)
 	return e.verdict != was

@@ -10,7 +10,7 @@ var (
 	shardsMetric = prometheus.NewDesc("mooring_controller_shards", "Known shards of a database cluster.",
 		[]string{"namespace", "policy", "db_cluster"}, nil)
 	shardIncidentMetric = prometheus.NewDesc("mooring_controller_shard_incident",
-		"1 while a shard has an incident. The state is no-spare-copy, no-primary, two-primaries or no-members. Otherwise absent.",
+		"1 while a shard has an incident. The state is no-spare-copy, no-primary, two-primaries, no-members or unreachable. Otherwise absent.",
 		[]string{"namespace", "policy", "db_cluster", "shard", "state"}, nil)
 )
 
@@ -29,7 +29,10 @@ func CollectMetrics(p *v1alpha1.DatabasePolicy, out chan<- prometheus.Metric) {
 		if s.Name != "" && s.State != "" {
 			shards[cluster]++
 		}
-		if in := OpenShardIncident(p.Status.Incidents, s); in != nil {
+		for _, in := range []*v1alpha1.Incident{OpenShardIncident(p.Status.Incidents, s), OpenRouteIncident(p.Status.Incidents, s)} {
+			if in == nil {
+				continue
+			}
 			out <- prometheus.MustNewConstMetric(shardIncidentMetric, prometheus.GaugeValue, 1,
 				p.Namespace, p.Name, cluster, s.Name, in.Kind)
 		}

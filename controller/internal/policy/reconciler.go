@@ -56,7 +56,8 @@ type Reconciler struct {
 	// paces has a *rate.Limiter for each policy, by name.
 	paces sync.Map
 	// warnings has the delayedWarnings of each policy, by name.
-	warnings sync.Map
+	warnings  sync.Map
+	endpoints endpointCache
 }
 
 // NewReconciler returns a Reconciler that reports the progress of syncer and the findings of liveness.
@@ -70,6 +71,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ok, err := r.kube.Fetch(ctx, "policy", name, &p); !ok {
 		r.paces.Delete(name)
 		r.warnings.Delete(name)
+		r.endpoints.lists.Delete(name.Namespace)
 		r.liveness.forget(name)
 		return 0, err
 	}
@@ -112,6 +114,7 @@ func (r *Reconciler) paceOf(name types.NamespacedName) *rate.Limiter {
 // describe fills in the status of p and returns the requeue interval.
 func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, own []inventory.Member) (time.Duration, error) {
 	lives, again := r.liveness.check(ctx, p, own) // this reads the previous status
+	again = sooner(again, r.checkClients(ctx, p, own))
 	st := &p.Status
 	st.ObservedGeneration = p.Generation
 	st.Matched, st.Ready, st.Instances = int32(len(own)), 0, nil
@@ -189,7 +192,12 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, a
 	r.describeCaches(p, own)
 	uncopied, due := r.copyIncidents(p, probed)
 	again = sooner(again, due)
-	again = sooner(again, recordIncidents(p, probed, lives, uncopied, r.now()))
+	unreachable, due, err := r.routeIncidents(ctx, p, all, probed)
+	if err != nil {
+		return 0, err
+	}
+	again = sooner(again, due)
+	again = sooner(again, recordIncidents(p, probed, lives, r.now(), uncopied, unreachable))
 	summarizeHealth(st)
 	addShardHealth(st)
 	if p.Spec.Limits != nil {
@@ -209,6 +217,9 @@ func (r *Reconciler) describeMember(ctx context.Context, p *v1alpha1.DatabasePol
 	}
 	in, lacks := r.inventory.InstanceOf(p, m)
 	row.Health, row.Finding = healthOf(in.Instance)
+	if doubt := r.inventory.ClientDoubt(m.Pod, in.Instance); doubt != nil && row.Health == agentpb.HealthOK {
+		row.Health, row.Finding = agentpb.HealthUnknown, kube.Clip(doubt.Text())
+	}
 	if lacks == nil {
 		row.Container, row.Role = kube.Clip(in.GetContainer()), cmp.Or(row.Role, kube.Clip(inventory.LastReportedRole(in.Instance)))
 		if in.NumaNode != nil {
@@ -264,7 +275,7 @@ func CheckPlacement(p *v1alpha1.DatabasePolicy, in *agentpb.Instance, pod *corev
 	case in.GetCoresError() != "":
 		return kube.Reject(reasonNotPlaced, "pod %q shares its CPU cores, but its policy requests dedicated cores: %s", pod.Name, in.GetCoresError())
 	case in.GetCores() == "":
-		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the request for dedicated CPU cores for pod %q; the agent may be too old", pod.Spec.NodeName, pod.Name)
+		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the request for dedicated CPU cores for pod %q yet", pod.Spec.NodeName, pod.Name)
 	}
 	// With neither an error nor a NUMA node, the machine has only one node or the agent is about to
 	// place the instance. The agent's next status shows which.

@@ -15,6 +15,8 @@ func sessionsOf(s *v1alpha1.SessionsSpec) *agentpb.SessionsPolicy {
 		return nil
 	}
 	out := &agentpb.SessionsPolicy{LongTransaction: durationpb.New(state.DefaultLongTransaction)}
+	out.LongTransactionOmitted = s.LongTransaction == nil
+	out.LoadMetricsOmitted = s.LoadMetrics == nil
 	if s.LongTransaction != nil {
 		out.LongTransaction = durationpb.New(s.LongTransaction.Duration)
 	}
@@ -25,15 +27,4 @@ func sessionsOf(s *v1alpha1.SessionsSpec) *agentpb.SessionsPolicy {
 		out.CheckAccess, out.ExpectedUsers, out.ExpectedNetworks = true, slices.Clone(e.Users), slices.Clone(e.Networks)
 	}
 	return out
-}
-
-// hasSessions reports whether an agent has received the session settings. An older agent drops them.
-func hasSessions(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	wanted := map[string]bool{}
-	for _, d := range want.GetInstances() {
-		wanted[d.GetPodUid()] = d.GetSessions() != nil
-	}
-	return !slices.ContainsFunc(s.GetInstances(), func(in *agentpb.Instance) bool {
-		return wanted[in.GetPodUid()] && in.GetPolicy() != "" && !in.GetSessionsPolicy()
-	})
 }

@@ -185,7 +185,11 @@ func (c shardCase) subject() (*v1alpha1.ShardMember, time.Duration) {
 		if down != nil {
 			return down, 0
 		}
-		return c.first(c.hasFailed), primaryGrace
+		if failed := c.first(c.hasFailed); failed != nil {
+			return failed, primaryGrace
+		}
+		// The pods of a shard that is removed on purpose do not stay for long.
+		return c.first(func(x v1alpha1.ShardMember) bool { return c.Primary != "" && c.pods[x.Pod] != nil }), recreationGrace
 	case v1alpha1.ShardNoSpareCopy:
 		if down != nil {
 			return down, 0
@@ -259,6 +263,8 @@ func (c shardCase) describe(x v1alpha1.ShardMember) string {
 		return name + " has no pod"
 	case m.State.Down:
 		return name + " is " + string(m.State.Is)
+	case m.Pod.DeletionTimestamp != nil:
+		return name + " is terminating"
 	case !kube.PodReady(m.Pod):
 		return name + " is not ready"
 	case m.Unavailable():

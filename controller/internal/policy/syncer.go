@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -49,6 +48,8 @@ type Syncer struct {
 	mu sync.Mutex
 	// sent is what each agent was sent in this term, by node.
 	sent map[string]sentPolicies
+	// delivered is the last policy that an agent accepted in this term, by node.
+	delivered map[string]delivery
 }
 
 // NewSyncer returns a Syncer that has sent nothing.
@@ -66,10 +67,11 @@ func (sy *Syncer) ResetTerm() {
 	sy.mu.Lock()
 	defer sy.mu.Unlock()
 	sy.sent = nil
+	sy.delivered = nil
 }
 
 // Reconcile stops the orphaned faults on a node. It also sends the node's policy to the agent, unless
-// the agent has already applied it.
+// this version of the agent has already applied it.
 func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (time.Duration, error) {
 	name := node.Name
 	s, err := inventory.Connected(sy.agents.Status(name))
@@ -99,13 +101,13 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 		again = resendInterval // their links depend on the pods of other nodes
 	}
 	o := outcome{has: s.Reply.GetPolicyDigest(), sent: want.GetDigest()}
-	if o.has == o.sent && hasThresholds(s.Reply, want) && hasCores(s.Reply, want) && hasFolding(s.Reply, want) &&
-		hasIsolation(s.Reply, want) && hasAutoscale(s.Reply, want) && hasSessions(s.Reply, want) &&
-		hasAlerting(s.Reply, want) && hasInspection(s.Reply, want) && hasGatewayTexts(s.Reply, want) {
+	version := s.Reply.GetVersion()
+	if o.has == o.sent && sy.wasDelivered(name, version, want) {
 		sy.recordSent(name, want, o)
 		return again, nil
 	}
-	if o.has == "" && len(want.GetInstances())+len(want.GetGateways()) == 0 && want.GetLines() == nil {
+	pods := len(want.GetInstances()) + len(want.GetGateways()) + len(want.GetConflicts()) + len(want.GetUnmatchedPods())
+	if o.has == "" && pods == 0 && want.GetLines() == nil {
 		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
@@ -118,38 +120,37 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 	if changed := sy.recordSent(name, want, o); changed {
 		sy.logOutcome(name, want, o)
 	}
-	// Requeue to resend the policy if the agent's next status does not confirm its digest. Resending
-	// also helps if an old agent ignored part of the policy and is upgraded later.
+	if err == nil {
+		sy.recordDelivery(name, version, want)
+	}
+	// Requeue to resend the policy if the agent's next status does not confirm its digest.
 	if o.message != "" {
 		return resendInterval, nil
 	}
 	return cmp.Or(again, resendInterval), nil
 }
 
-// hasThresholds reports whether an agent has applied the pool thresholds in want. An older agent accepts
-// the policy but drops the thresholds.
-func hasThresholds(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	l := want.GetLines()
-	return l == nil || s.GetPool().GetNodePool() == l.GetNodePool() && s.GetPool().GetRebalance() == l.GetRebalance()
+type delivery struct {
+	version       string
+	unmatchedPods []string
 }
 
-// hasCores reports whether an agent has received the requests for dedicated CPU cores in want. An older
-// agent drops them.
-func hasCores(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	unheard := map[string]bool{}
-	for _, in := range s.GetInstances() {
-		unheard[in.GetPodUid()] = in.GetCores() == "" && in.GetShared() == "" && in.GetError() == ""
-	}
-	return !slices.ContainsFunc(want.GetInstances(), func(d *agentpb.Declared) bool { return d.GetCores() != "" && unheard[d.GetPodUid()] })
+// wasDelivered reports whether this version of a node's agent has accepted a policy with p's pods in this term. A matching
+// digest is not enough: an agent drops the fields that it does not know, but saves the digest for its successor.
+func (sy *Syncer) wasDelivered(node, version string, p *agentpb.Policy) bool {
+	sy.mu.Lock()
+	defer sy.mu.Unlock()
+	last, ok := sy.delivered[node]
+	return ok && last.version == version && !hasNewPods(p, last.unmatchedPods)
 }
 
-// hasFolding reports whether an agent has received foldNumberedTables. An older agent drops it.
-func hasFolding(s *agentpb.StatusReply, want *agentpb.Policy) bool {
-	wanted := map[string]bool{}
-	for _, d := range want.GetInstances() {
-		wanted[d.GetPodUid()] = d.GetStatements().GetFoldNumberedTables()
+func (sy *Syncer) recordDelivery(node, version string, p *agentpb.Policy) {
+	sy.mu.Lock()
+	defer sy.mu.Unlock()
+	if sy.delivered == nil {
+		sy.delivered = map[string]delivery{}
 	}
-	return !slices.ContainsFunc(s.GetInstances(), func(in *agentpb.Instance) bool { return wanted[in.GetPodUid()] && !in.GetFoldNumberedTables() })
+	sy.delivered[node] = delivery{version, p.GetUnmatchedPods()}
 }
 
 func (sy *Syncer) logOutcome(node string, p *agentpb.Policy, o outcome) {
@@ -203,6 +204,7 @@ func (sy *Syncer) forgetSent(node string) {
 	sy.mu.Lock()
 	defer sy.mu.Unlock()
 	delete(sy.sent, node)
+	delete(sy.delivered, node)
 }
 
 // lookUpSent returns the policy with the given digest if this leader sent it to the node. refusal is the

@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -54,8 +53,6 @@ type testimony struct {
 	node     nodeState
 	// nodeNotReady is read only if the agent is lost and the server runs.
 	nodeNotReady bool
-	// olderAgent is true if one has opened a full connection.
-	olderAgent bool
 }
 
 // with returns the sorted witnesses that had one of the outcomes.
@@ -130,22 +127,8 @@ func (lv *Liveness) reach(ctx context.Context, witnesses []string, r *agentpb.Re
 		if errs[i] != nil {
 			continue // a witness that fails is no evidence about the server
 		}
-		outcome := outcomeOf(reply)
+		outcome := reply.GetOutcome()
 		t.outcomes[outcome] = append(t.outcomes[outcome], witnesses[i])
-		t.olderAgent = t.olderAgent || reply.GetReached() && reply.GetOutcome() == ""
 	}
 	return t
-}
-
-// outcomeOf also interprets the reply of an older agent, which only connects.
-func outcomeOf(r *agentpb.ReachReply) string {
-	switch {
-	case r.GetOutcome() != "":
-		return r.GetOutcome()
-	case r.GetReached():
-		return agentpb.ReachOpen
-	case strings.Contains(r.GetError(), "refused"):
-		return agentpb.ReachRefused
-	}
-	return agentpb.ReachUnreachable
 }

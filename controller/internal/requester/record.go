@@ -25,6 +25,7 @@ const (
 
 // A record has the fields that say what users did to an object of any kind. It is safe to decode before validation.
 type record struct {
+	Kind     string
 	Metadata struct {
 		Generation  int64
 		Annotations map[string]string
@@ -34,6 +35,7 @@ type record struct {
 		OnFailure                             v1alpha1.OnFailure
 		Approved, Reapproved                  []string
 		Chaos                                 struct{ Halt bool }
+		Fault                                 struct{ NodeIsolate, NodeRestart, NodePowerOff *struct{} }
 		Volume                                struct{ Size json.RawMessage }
 	}
 	Status struct {

@@ -15,7 +15,7 @@ const maxApprovals = 128
 
 // Stamp returns the annotations that an object must have after a user's request, or nil if it already has them or is
 // invalid. Both objects are JSON, and old is empty for a creation. The names in the request are ignored.
-func (reg *Registry) Stamp(old, object []byte, user string) map[string]string {
+func (reg *Registry) Stamp(old, object []byte, user string, groups ...string) map[string]string {
 	var was, is record
 	var wasSpec, isSpec struct{ Spec any }
 	err := errors.Join(json.Unmarshal(object, &is), json.Unmarshal(object, &isSpec))
@@ -62,10 +62,20 @@ func (reg *Registry) Stamp(old, object []byte, user string) map[string]string {
 		}
 	}
 
+	identity := was.Metadata.Annotations[keyGroups]
+	if user == reg.controller && sent[keyGroups] == "" {
+		identity = ""
+	} else if user != reg.controller && is.needsGroups(len(old) == 0, changed) {
+		identity = groupsValue(user, groups)
+	}
+	if identity != "" {
+		result[keyGroups] = identity
+	}
+
 	if uid := was.Metadata.Annotations[kube.UIDAnnotation]; uid != "" {
 		result[kube.UIDAnnotation] = uid
 	} else if len(old) == 0 && is.Status.Phase != "" && !is.Spec.DryRun && is.Status.Phase != "DryRun" {
-		// An export from an earlier release has only its status to show that it ran, and the API server drops that.
+		// An export without that annotation has only its status to show that it ran, and the API server drops that.
 		result[kube.UIDAnnotation] = cmp.Or(sent[kube.UIDAnnotation], "unknown")
 	}
 	if maps.Equal(result, sent) {

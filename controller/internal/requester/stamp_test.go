@@ -65,3 +65,19 @@ func TestExpansionIsLoggedWithTheUserWhoSetTheSize(t *testing.T) {
 		require.Contains(t, log.String(), `"user":"`+test.want+`"`)
 	}
 }
+
+func TestStampRecordsTheGroupsOfTheResponsibleUser(t *testing.T) {
+	const stored = `{"kind": %q, "metadata": {"generation": 1, "annotations": {"users.mooring.dev/groups": "alice\nops"}}, "spec": {}}`
+	for _, test := range []struct{ kind, old, spec, want string }{
+		{"ChaosExperiment", "", `{"fault": {"nodeIsolate": {}}}`, "bob\ndba\nall"},
+		{"ChaosExperiment", "", `{"fault": {"freeze": {}}}`, ""},
+		{"ChaosWorkflow", "", `{}`, "bob\ndba\nall"},
+		{"ChaosWorkflow", stored, `{"abort": true}`, "alice\nops"},
+		{"ChaosSchedule", stored, `{}`, "alice\nops"},
+		{"ChaosSchedule", stored, `{"suspend": true}`, "bob\ndba\nall"},
+	} {
+		old := strings.Replace(test.old, "%q", `"`+test.kind+`"`, 1)
+		object := `{"kind": "` + test.kind + `", "spec": ` + test.spec + `}`
+		require.Equal(t, test.want, NewRegistry(nil, "system").Stamp([]byte(old), []byte(object), "bob", "dba", "all")[keyGroups], test)
+	}
+}

@@ -21,7 +21,7 @@ func (reg *Registry) approver(r *record, name, inStatus string, fourEyes bool) s
 	key, approved := r.storedApproval(name)
 	who := reg.display(r.Metadata.Annotations[key])
 	if key == "" && r.Metadata.Annotations[keyCreated] == "" && r.approvals(name) > 0 {
-		// Releases up to v0.5.0 kept the name only in the status, and no scope.
+		// An object stored without annotations has the name only in its status, and no scope.
 		who, approved = inStatus, notSuspended
 		if r.Status.ObservedGeneration == r.Metadata.Generation {
 			approved |= continuesAfterFailure

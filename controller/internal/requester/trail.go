@@ -91,7 +91,7 @@ func observedRecord(o client.Object) (r *record, finished bool) {
 	return r, finished
 }
 
-// observedGeneration also reads the conditions, because schedules and earlier releases record it only there.
+// observedGeneration also reads the conditions, because schedules and some stored objects have it only there.
 func observedGeneration(o client.Object) int64 {
 	type status struct {
 		ObservedGeneration int64

@@ -186,6 +186,8 @@ func (ac *actuator) applyByAgent(ctx context.Context, z *v1alpha1.InstanceResize
 		Force: dryRun && z.Spec.Cache == v1alpha1.CacheFollow, GivesBack: isOriginal(x, want), BypassKubelet: true,
 		AboveRed: isOriginal(x, want) || z.Spec.AboveRed && !ac.capacity.forbidsAboveRed(ctx, x.Node),
 		Desired:  &agentpb.ApplyRequest_Size{Size: sizeToPB(want)},
+
+		AcceptUnknownCache: acceptsUnknownCache(z),
 	})
 	return reply.GetResources(), err
 }
@@ -258,11 +260,9 @@ func (ac *actuator) requestFit(ctx context.Context, z *v1alpha1.InstanceResize, 
 	reply, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: dryRun,
 		Desired: &agentpb.ApplyRequest_Fit{Fit: &agentpb.Fit{MemoryBytes: want.Memory.Value(), CacheBytes: cache, KeepKeys: keepKeys}},
+
+		GivesBack: isRollingBack(*x), AcceptUnknownCache: acceptsUnknownCache(z),
 	})
-	if err == nil && keepKeys && shrinks(x.From, want) && !reply.GetFitting().GetKeepsKeys() {
-		return nil, status.Error(codes.FailedPrecondition,
-			"its agent is too old to check that no keys are evicted: upgrade it")
-	}
 	return reply.GetFitting(), err
 }
 
@@ -279,14 +279,12 @@ func (ac *actuator) dryRunFit(
 			return "", nil
 		}
 		f, err := ac.requestFit(ctx, z, x, want, nil, true)
-		if unsupportedRequest(err) {
-			err = nil
+		if err == nil && !f.GetChecksCache() && !acceptsUnknownCache(z) {
+			return "", errCacheUnchecked
 		}
 		switch step := f.GetStepPercent(); {
 		case temporary(err): // the agent's answer is missing, so assume the engine's default
 			x.MemoryStepPercent = soak.MemoryStep(engine.Sizing().MemoryPercent)
-		case err == nil && step == 0 && engine.Sizing().MemoryDelay > 0:
-			err = status.Error(codes.FailedPrecondition, "its agent is too old to lower its memory in steps: upgrade it")
 		case step != soak.AnyMemoryStep:
 			x.MemoryStepPercent = step
 		}
@@ -302,7 +300,7 @@ func (ac *actuator) dryRunFit(
 	}
 	x.Cache = resource.NewQuantity(now.GetCacheBytes(), resource.BinarySI)
 	if desired, err := strconv.ParseInt(z.Annotations[lifecycle.CacheAnnotation], 10, 64); err == nil &&
-		lifecycle.AutomaticGrowth(z) {
+		(lifecycle.AutomaticGrowth(z) || lifecycle.Reapplies(z)) {
 		x.NewCache = resource.NewQuantity(max(desired, now.GetCacheBytes()), resource.BinarySI)
 	}
 	to := cacheFor(z, x)
@@ -333,8 +331,6 @@ func (ac *actuator) fit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1al
 	switch {
 	case err == nil:
 		return f.GetDone(), f.GetStep(), ""
-	case cache == nil && unsupportedRequest(err):
-		return true, "", ""
 	case inventory.Unanswered(err):
 		return false, fleet.Text(err), ""
 	}

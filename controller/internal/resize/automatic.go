@@ -26,7 +26,7 @@ func checkAutomaticGrowth(z *v1alpha1.InstanceResize, p *v1alpha1.DatabasePolicy
 
 // checkStillGrows rejects automatic growth of a pod that has become larger in the meantime.
 func checkStillGrows(z *v1alpha1.InstanceResize, pod string, from *v1alpha1.ResizeResources) *kube.Rejection {
-	if lifecycle.AutomaticGrowth(z) && smaller(from, &z.Spec.Resources) {
+	if lifecycle.UnattendedGrowth(z) && smaller(from, &z.Spec.Resources) {
 		return kube.Reject("Changed", "pod %q already has %s", pod, sizeText(from))
 	}
 	return nil
@@ -35,14 +35,17 @@ func checkStillGrows(z *v1alpha1.InstanceResize, pod string, from *v1alpha1.Resi
 // notAutoscaled returns the resources of a resize that its policy does not scale automatically.
 func notAutoscaled(ctx context.Context, c *kube.Client, z *v1alpha1.InstanceResize) (v1alpha1.ResizeResources, error) {
 	p, err := policyOf(ctx, c, z)
-	want, a := z.Spec.Resources, p.Spec.Autoscale
+	return withoutAutoscaled(z.Spec.Resources, p.Spec.Autoscale), err
+}
+
+func withoutAutoscaled(want v1alpha1.ResizeResources, a *v1alpha1.Autoscale) v1alpha1.ResizeResources {
 	if a.Acts() && a.CPU != nil {
 		want.CPU = nil
 	}
 	if a.Acts() && a.Memory != nil {
 		want.Memory = nil
 	}
-	return want, err
+	return want
 }
 
 // policyOf returns the policy of a resize from the cache. A missing policy is empty.

@@ -1,13 +1,16 @@
 package resize
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/agent/operators"
 	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -16,12 +19,29 @@ import (
 // reasonCacheReset means that a server's cache has not kept the size that a resize gave it.
 const reasonCacheReset = "CacheReset"
 
-// checkCacheOwner rejects a change of the cache that the pod's operator is certain to undo. Growth would have no
-// effect, and a decrease would leave a cache that exceeds the limit.
-func checkCacheOwner(z *v1alpha1.InstanceResize, pod *corev1.Pod) *kube.Rejection {
-	if op := operators.Of(pod); z.Spec.Cache == v1alpha1.CacheFollow && op.OnSetting == operators.SettingReset {
-		return kube.Reject("CacheManagedByOperator", "%s would reset the cache of pod %q: change %s instead, and resize "+
+// errCacheUnchecked rejects a decrease whose agent does not check that the server's cache fits.
+var errCacheUnchecked = errors.New("its agent is too old to check that the server's cache fits")
+
+func acceptsUnknownCache(z *v1alpha1.InstanceResize) bool {
+	return slices.Contains(z.Spec.AcceptRisks, v1alpha1.RiskUnknownCache)
+}
+
+// acceptCacheAdvice completes a message about a cache that may not fit.
+var acceptCacheAdvice = faults.HowToAccept(v1alpha1.RiskUnknownCache) +
+	"; automatic decreases take it from spec.autoscale.acceptRisks of the policy"
+
+// checkCacheOwner rejects a change of the cache that the pod's operator undoes. Growth would have no effect, and a
+// decrease would leave a cache that exceeds the limit.
+func checkCacheOwner(z *v1alpha1.InstanceResize, pod *corev1.Pod, from *v1alpha1.ResizeResources) *kube.Rejection {
+	const reason = "CacheManagedByOperator"
+	switch op := operators.Of(pod); {
+	case z.Spec.Cache != v1alpha1.CacheFollow:
+	case op.OnSetting == operators.SettingReset:
+		return kube.Reject(reason, "%s would reset the cache of pod %q: change %s instead, and resize "+
 			"without --cache (cache: Follow)", op.Name, pod.Name, op.SettingSource)
+	case op.OnSetting == operators.SettingResetIfDeclared && shrinks(from, &z.Spec.Resources) && !acceptsUnknownCache(z):
+		return kube.Reject(reason, "%s resets the cache of pod %q if %s is set, and the server could then be OOM-killed: "+
+			"lower it there and resize without --cache (cache: Follow), or %s", op.Name, pod.Name, op.SettingSource, acceptCacheAdvice)
 	}
 	return nil
 }

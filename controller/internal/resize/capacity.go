@@ -195,7 +195,7 @@ func (cp *capacity) reserve(ctx context.Context, z *v1alpha1.InstanceResize) {
 		}
 		err = cp.requestReservation(ctx, z, x, s.Session, want)
 		wait := reserveEvery
-		if err != nil && !unsupportedRequest(err) {
+		if err != nil {
 			wait = reserveAgain
 			cp.log.Warn("failed to reserve capacity for an instance that is being resized", "component", "resize", "resize", z.Namespace+"/"+z.Name, "pod", x.Pod, "err", err)
 		}

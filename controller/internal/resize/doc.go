@@ -13,5 +13,5 @@
 // the current step.
 //
 // A resize changes pods, not their template. driftDetector reports pods that were recreated with the template's
-// size. If the policy opts in, package autoscale restores their size.
+// size. Package autoscale restores their size.
 package resize

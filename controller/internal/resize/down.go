@@ -29,7 +29,7 @@ func (pl *planner) planDown(
 	// The server of a ready pod is about to be found, and a manual resize should monitor it.
 	healthy := kube.PodReady(pod) && (c == nil || !kube.OOMKilled(kube.ContainerStatus(pod, c.Name), pl.now()))
 	switch {
-	case healthy && !lifecycle.AutomaticGrowth(z):
+	case healthy && !lifecycle.UnattendedGrowth(z):
 	case c == nil:
 		missing.Message += "; to resize it without a server, set spec.container in the policy"
 	case z.Spec.Cache == v1alpha1.CacheFollow:
@@ -43,7 +43,7 @@ func (pl *planner) planDown(
 
 // expectsRestarts reports whether a target's resize continues after a restart, because the size is the remedy.
 func expectsRestarts(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) bool {
-	return x.Down || lifecycle.AutomaticGrowth(z)
+	return x.Down || lifecycle.UnattendedGrowth(z)
 }
 
 // startTimeout extends the timeout of a restore without a server. The kubelet confirms no resize while it attaches
@@ -119,7 +119,7 @@ func (r *Reconciler) Expedite(ctx context.Context, z *v1alpha1.InstanceResize, c
 func (ac *actuator) applyWithoutServer(
 	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources,
 ) (done bool, message, final string) {
-	if _, err := ac.setStartSize(ctx, z, x, pod, want, false); inventory.Unanswered(err) || unsupportedRequest(err) {
+	if _, err := ac.setStartSize(ctx, z, x, pod, want, false); inventory.Unanswered(err) {
 		return false, causeOf(err), ""
 	} else if err != nil {
 		return false, causeOf(err), cmp.Or(capacityReason(err), "Rejected")

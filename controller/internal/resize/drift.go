@@ -104,8 +104,8 @@ func (dd *driftDetector) outlook(ctx context.Context, z *v1alpha1.InstanceResize
 	const advice = ". Create a new resize to restore the size"
 	p, err := policyOf(ctx, dd.kube, z)
 	switch {
-	case p.Spec.Resize == nil || !p.Spec.Resize.Reapply:
-		return "Mooring does not resize recreated pods automatically unless the policy sets spec.resize.reapply" + advice, err
+	case !p.Spec.Resize.ReappliesIncreases():
+		return "the size is not reapplied, because spec.resize.reapply of the policy is false" + advice, err
 	case !lifecycle.ResizeApplied(z):
 		return "the size is not reapplied, because the resize did not complete" + advice, nil
 	}

@@ -87,7 +87,7 @@ func (ob *observer) compare(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, wan
 		return no
 	}
 	if x.Asked == nil {
-		x.Asked = cmp.Or(has, x.From) // a controller of an older release started this resize
+		x.Asked = cmp.Or(has, x.From) // a stored status can lack it
 	}
 	switch to := due(x, want); {
 	case has == nil || equalSize(has, x.Asked):

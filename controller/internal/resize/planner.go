@@ -52,7 +52,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	}
 	z.Status.Soak, z.Status.Approval, z.Status.FourEyes = z.Spec.Soak, z.Spec.Approval, false
 	if d := p.Spec.Resize; d != nil && !lifecycle.AutomaticGrowth(z) {
-		if z.Spec.Soak == nil {
+		if z.Spec.Soak == nil && !lifecycle.Restores(z) {
 			z.Status.Soak = d.Soak
 		}
 		if strictness(d.Approval) > strictness(z.Spec.Approval) {
@@ -187,11 +187,14 @@ func (pl *planner) planTarget(
 			return none, no
 		}
 	}
-	if no := cmp.Or(checkPodLevel(pod, &z.Spec.Resources), checkCacheOwner(z, pod)); no != nil {
+	if no := checkPodLevel(pod, &z.Spec.Resources); no != nil {
 		return none, no
 	}
 	from, no := sizeOf(pod, x.Container, &z.Spec.Resources)
 	if no != nil {
+		return none, no
+	}
+	if no := checkCacheOwner(z, pod, from); no != nil {
 		return none, no
 	}
 	x.From = from
@@ -237,7 +240,8 @@ func (pl *planner) planTarget(
 		x.Message += ": " + detail
 	}
 	warnings := append(unused(z, in.Instance, pod), unreserved(kube.Container(pod, x.Container), &x, &z.Spec.Resources))
-	x.Warning = kube.Clip(strings.TrimSuffix(strings.Join(warnings, "; "), "; "))
+	warnings = append(warnings, pl.lostOnRecreation(z, p, &x, pod), lostOnReboot(&x, pod, &z.Spec.Resources))
+	x.Warning = kube.Clip(strings.Join(slices.DeleteFunc(warnings, func(w string) bool { return w == "" }), "; "))
 	if x.Warning != "" {
 		x.Message += "; " + x.Warning
 	}
@@ -313,7 +317,12 @@ func rejected(pod string, err error) *kube.Rejection {
 		return inventory.AgentRejection(pod, err)
 	case reasonOf(err) == agentpb.Rejection_WOULD_EVICT:
 		return kube.Reject("WouldEvict", "pod %q: %s; to allow that, set spec.autoscale.evictKeys", pod, causeOf(err))
-	case unsupportedRequest(err):
+	case reasonOf(err) == agentpb.Rejection_UNKNOWN_CACHE:
+		return kube.Reject(string(v1alpha1.RiskUnknownCache), "pod %q: %s; check the login in spec.probe of the policy, or %s",
+			pod, causeOf(err), acceptCacheAdvice)
+	case errors.Is(err, errCacheUnchecked):
+		return kube.Reject(string(v1alpha1.RiskUnknownCache), "pod %q: %s; upgrade it, or %s", pod, err, acceptCacheAdvice)
+	case reasonOf(err) == agentpb.Rejection_UNSUPPORTED:
 		return kube.Reject("Rejected", "the agent of pod %q is too old for this resize: upgrade it", pod)
 	case errors.As(err, &answer) && answer.Status().Code < 500 && answer.Status().Code != 429, status.Code(err) != codes.Unknown && !fleet.Uncertain(err):
 		return kube.Reject("Rejected", "pod %q cannot be resized: %s", pod, inventory.AgentCause(err))

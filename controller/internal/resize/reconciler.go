@@ -32,8 +32,6 @@ const (
 	reasonApproval = "WaitsForApproval"
 	// rollbackSuffix ends the message of the Complete condition during a rollback.
 	rollbackSuffix = "; rolling back"
-	// legacyRollbackSuffix is the same suffix as older controllers wrote it. A rollback can span an upgrade.
-	legacyRollbackSuffix = "; what was done is being taken back"
 )
 
 const (
@@ -55,6 +53,7 @@ type Agents interface {
 // Gate admits the targets of a resize; see disruption.Gate.
 type Gate interface {
 	ResizeBlocker(ctx context.Context, reader client.Reader, z *v1alpha1.InstanceResize, i int) (string, error)
+	MaintenanceBlocker(ctx context.Context, z *v1alpha1.InstanceResize) (string, error)
 	BusyTargets(ctx context.Context, reader client.Reader, z *v1alpha1.InstanceResize) (map[string]string, error)
 	AdmitResize(ctx context.Context, z *v1alpha1.InstanceResize, i int, record func(context.Context, string) error) error
 }
@@ -153,7 +152,15 @@ func (r *Reconciler) start(ctx context.Context, z *v1alpha1.InstanceResize) (tim
 	setCondition(after, v1alpha1.ResizeAccepted, metav1.ConditionTrue, "Accepted", fmt.Sprintf("%d targets were checked by a dry run", len(targets)))
 	if z.Spec.DryRun {
 		st.Phase, st.Progress = v1alpha1.ResizeDryRun, ""
-		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, "DryRun", "dry run: nothing was changed")
+		blocker, err := r.gate.MaintenanceBlocker(ctx, after)
+		if err != nil {
+			return 0, err
+		}
+		message := "dry run: nothing was changed"
+		if blocker != "" {
+			message += "; the decrease would not start now, because " + blocker
+		}
+		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, "DryRun", message)
 		return 0, r.status.update(ctx, z, after)
 	}
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, "starting with the first instance")
@@ -588,7 +595,7 @@ func (r *Reconciler) finish(ctx context.Context, z *v1alpha1.InstanceResize) {
 			} else if !lifecycle.ResizeAbandoned(z) {
 				what = "nothing was changed"
 			}
-			cause := strings.TrimSuffix(strings.TrimSuffix(c.Message, rollbackSuffix), legacyRollbackSuffix)
+			cause := strings.TrimSuffix(c.Message, rollbackSuffix)
 			setCondition(z, c.Type, metav1.ConditionFalse, c.Reason, cause+"; "+what)
 		}
 	}

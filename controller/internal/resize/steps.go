@@ -289,8 +289,8 @@ func inProgress(s v1alpha1.ResizeState) bool {
 	return s == v1alpha1.TargetResizing || s == v1alpha1.TargetSoaking || s == v1alpha1.TargetRollingBack
 }
 
-// soakPlan describes how a target is monitored. It falls back to spec.soak, because older controllers
-// did not write status.soak.
+// soakPlan describes how a target is monitored. It falls back to spec.soak, because a stored status
+// can lack status.soak.
 func soakPlan(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) soak.Plan {
 	if x.Down {
 		return soak.Plan{}

@@ -76,7 +76,6 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 		return nil
 	}
 	cpu, memory := committed(s)
-	knowsRoom := slices.ContainsFunc(nodes, func(n *agentpb.NumaNode) bool { return n.GetCores() > 0 }) // older agents report neither cores nor free capacity
 	t := &nodeTopology{
 		// Without these two attributes, the scheduler's filter accepts every pod. They match the agents'
 		// behavior of placing an instance's container on one NUMA node.
@@ -98,9 +97,7 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 			}
 		}
 		millicores := int64(cpus.Size()) * 1000
-		if knowsRoom {
-			memory[i] = max(memory[i], n.GetTotalBytes()-n.GetRoomBytes())
-		}
+		memory[i] = max(memory[i], n.GetTotalBytes()-n.GetRoomBytes())
 		memory[i] = roundMemory(memory[i], n.GetTotalBytes())
 		z.Resources = []topologyResource{
 			zoneResource("cpu", millicores, cpu[i]+1000*int64(reserved.Size()), func(n int64) resource.Quantity { return *resource.NewMilliQuantity(n, resource.DecimalSI) }),

@@ -4,15 +4,18 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	authenticationclient "k8s.io/client-go/kubernetes/typed/authentication/v1"
 	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
@@ -20,18 +23,18 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/flowcontrol"
 
-	"github.com/mooring-dev/mooring/controller/page"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 const (
-	// sessionCookie holds a session ID and not the token, because browsers send cookies to every port of localhost.
+	// sessionCookie holds a session ID and not the token. See sessionPath.
 	sessionCookie = "mooring-session"
 	sessionFor    = 12 * time.Hour
-	// identityTTL and permissionTTL are how long token reviews and access reviews are cached.
-	identityTTL, permissionTTL = time.Minute, 10 * time.Minute
-	// staleIdentityTTL is how long a known user is accepted while the API server is unreachable.
-	staleIdentityTTL = 10 * time.Minute
+	// reviewTTL is how long token reviews and access reviews are cached. An open page asks at least every 15
+	// seconds, so it follows RBAC within 30.
+	reviewTTL = 10 * time.Second
+	// outageGrace is how long a review is still used while the API server is unreachable.
+	outageGrace = 10 * time.Minute
 	// maxEntries limits the cached reviews and the sessions.
 	maxEntries = 4096
 )
@@ -69,9 +72,15 @@ type viewer struct {
 
 // permissions caches which namespaces a user may see.
 type permissions struct {
-	mu    sync.Mutex
-	until time.Time
-	may   map[string]bool
+	mu  sync.Mutex
+	may map[string]permission
+}
+
+// permission is the result of an access review.
+type permission struct {
+	allowed bool
+	// reviewed is when the API server gave it, and asked is the last attempt to renew it.
+	reviewed, asked time.Time
 }
 
 // loginRequired explains why a user must log in. The reason is empty if the request had no token.
@@ -87,8 +96,8 @@ func newAuthenticator(config *rest.Config, now func() time.Time) (*authenticator
 	if err != nil {
 		return nil, fmt.Errorf("create client for token reviews: %w", err)
 	}
-	own = rest.CopyConfig(own) // each client has its own rate limit
-	own.QPS, own.Burst = 50, 100
+	own = rest.CopyConfig(own)    // each client has its own rate limit
+	own.QPS, own.Burst = 200, 500 // without access to all namespaces, a page needs a review for each
 	may, err := authorizationclient.NewForConfig(own)
 	if err != nil {
 		return nil, fmt.Errorf("create client for access reviews: %w", err)
@@ -173,6 +182,12 @@ func (d *authenticator) startSession(token string) string {
 	return id
 }
 
+func (d *authenticator) endSession(id string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.sessions, id)
+}
+
 // authenticate returns the user of a request, or a *loginRequired error.
 func (d *authenticator) authenticate(in *http.Request) (*viewer, error) {
 	token := d.tokenOf(in)
@@ -190,17 +205,17 @@ func (d *authenticator) byToken(ctx context.Context, token string) (*viewer, err
 	d.mu.Unlock()
 	if v == nil || !now.Before(v.until) {
 		s, err := d.review(ctx, token)
-		if err != nil && v != nil && v.name != "" && now.Before(v.until.Add(staleIdentityTTL)) {
+		if unreachable(err) && v != nil && v.name != "" && now.Before(v.until.Add(outageGrace)) {
 			return v, nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		known := &permissions{until: now.Add(permissionTTL), may: map[string]bool{}}
-		if v != nil && v.name == s.User.Username && now.Before(v.rights.until) {
+		known := &permissions{may: map[string]permission{}}
+		if v != nil && v.name == s.User.Username {
 			known = v.rights
 		}
-		v = &viewer{name: s.User.Username, user: s.User, until: now.Add(identityTTL), rights: known}
+		v = &viewer{name: s.User.Username, user: s.User, until: now.Add(reviewTTL), rights: known}
 		if !s.Authenticated {
 			v.name = ""
 		}
@@ -222,13 +237,9 @@ func (d *authenticator) maySee(ctx context.Context, v *viewer, namespace string)
 	v.rights.mu.Lock()
 	defer v.rights.mu.Unlock()
 	for _, n := range []string{"", namespace} {
-		yes, known := v.rights.may[n]
-		if !known {
-			var err error
-			if yes, err = d.may(ctx, v, n); err != nil {
-				return false, fmt.Errorf("check the permissions of %s: %w", v.name, err)
-			}
-			v.rights.may[n] = yes
+		yes, err := d.permitted(ctx, v, n)
+		if err != nil {
+			return false, fmt.Errorf("check the permissions of %s: %w", v.name, err)
 		}
 		if yes {
 			return true, nil
@@ -237,31 +248,33 @@ func (d *authenticator) maySee(ctx context.Context, v *viewer, namespace string)
 	return false, nil
 }
 
-func (w *Server) login(out http.ResponseWriter, in *http.Request) {
-	in.Body = http.MaxBytesReader(out, in.Body, maxFormBytes)
-	token := strings.TrimSpace(in.PostFormValue("token"))
-	message := "Enter a token."
-	if token != "" {
-		message = ""
-		if _, err := w.auth.byToken(in.Context(), token); err != nil {
-			message = strings.TrimPrefix(err.Error(), "not logged in: ")
-		}
+// permitted is one cached access review. The caller holds v.rights.mu.
+func (d *authenticator) permitted(ctx context.Context, v *viewer, namespace string) (bool, error) {
+	p := v.rights.may[namespace]
+	now := d.now()
+	if now.Sub(p.asked) < reviewTTL {
+		return p.allowed, nil
 	}
-	if message != "" {
-		out.WriteHeader(http.StatusUnauthorized)
-		_ = page.Login(out, message) // fails only if the client has disconnected
-		return
+
+	allowed, err := d.may(ctx, v, namespace)
+	switch {
+	case err == nil:
+		p = permission{allowed: allowed, reviewed: now}
+	case ctx.Err() != nil, !unreachable(err), now.Sub(p.reviewed) > outageGrace:
+		return false, err
 	}
-	http.SetCookie(out, &http.Cookie{Name: sessionCookie, Value: w.auth.startSession(token), Path: "/", HttpOnly: true, Secure: in.TLS != nil, SameSite: http.SameSiteStrictMode})
-	http.Redirect(out, in, "/", http.StatusSeeOther)
+
+	if len(v.rights.may) >= maxEntries {
+		clear(v.rights.may)
+	}
+	p.asked = d.now()
+	v.rights.may[namespace] = p
+	return p.allowed, nil
 }
 
-func (w *Server) logout(out http.ResponseWriter, in *http.Request) {
-	if c, err := in.Cookie(sessionCookie); err == nil {
-		w.auth.mu.Lock()
-		delete(w.auth.sessions, c.Value)
-		w.auth.mu.Unlock()
-	}
-	http.SetCookie(out, &http.Cookie{Name: sessionCookie, Path: "/", MaxAge: -1, HttpOnly: true, Secure: in.TLS != nil, SameSite: http.SameSiteStrictMode})
-	http.Redirect(out, in, "/", http.StatusSeeOther)
+// unreachable reports whether a review has failed because the API server is down, and not because of the client's own
+// rate limit, which users can exhaust.
+func unreachable(err error) bool {
+	_, transport := errors.AsType[*url.Error](err)
+	return transport || apierrors.IsServiceUnavailable(err) || apierrors.IsInternalError(err) || apierrors.IsTimeout(err)
 }

@@ -85,3 +85,17 @@ func testInstancePageInABrowser(t *testing.T) {
 		require.Regexp(t, `(?s)blocking each other.*Load by wait class.*Blockers.*alice.*Session 42.*update balances`, got.Text)
 	}
 }
+
+func TestAnEndedLoginClearsThePageInABrowser(t *testing.T) {
+	s := newSite(t)
+	tab := browsing.NewTab(t)
+	tab.Open(s.url + "/?namespace=db")
+	tab.Await(`one("#token").value = "db"`)
+	tab.Click("button", "Log in")
+	tab.Await(`one("main", "pg-0") && location.search === "?namespace=db"`)
+
+	s.web.auth.mu.Lock()
+	clear(s.web.auth.sessions)
+	s.web.auth.mu.Unlock()
+	tab.Await(`one("main", "Log in with a Kubernetes token") && !one("body", "pg-0")`)
+}

@@ -14,12 +14,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
 	"github.com/mooring-dev/mooring/controller/page"
-	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -205,8 +205,8 @@ func (w *Server) experimentPage(ctx context.Context, v *viewer, namespace, name 
 }
 
 // currentMeasurements returns a target's current measurements.
-func (w *Server) currentMeasurements(t *v1alpha1.ChaosTargetStatus) report.Figures {
-	f := report.Figures{}
+func (w *Server) currentMeasurements(t *v1alpha1.ChaosTargetStatus) soak.Figures {
+	f := soak.Figures{}
 	s, err := inventory.Connected(w.agents.Status(t.Node))
 	if err != nil {
 		return f // the page shows each as unknown

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/agent/state"
 	"github.com/mooring-dev/mooring/controller/internal/diagnosis"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
@@ -19,7 +20,6 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/policy"
 	"github.com/mooring-dev/mooring/controller/internal/resize"
 	"github.com/mooring-dev/mooring/controller/page"
-	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -146,6 +146,9 @@ func (r Reader) member(p *v1alpha1.DatabasePolicy, m inventory.Member) page.Inst
 	in, no := r.Inventory.InstanceOf(p, m)
 	if no == nil {
 		addStatus(&x, in.Instance, in.Status.Reply)
+		if doubt := r.Inventory.ClientDoubt(m.Pod, in.Instance); doubt != nil && x.Health == agentpb.HealthOK {
+			x.Health, x.Missing = agentpb.HealthUnknown, doubt.Text()
+		}
 		no = policy.CheckPlacement(p, in.Instance, m.Pod)
 	}
 	if no != nil {
@@ -180,7 +183,7 @@ func (r Reader) undeclared(pod *corev1.Pod) (all []page.Instance) {
 // describe returns what is known of a server without its agent's status.
 func (r Reader) describe(pod *corev1.Pod, engine string) page.Instance {
 	x := page.Instance{
-		Namespace: pod.Namespace, Pod: pod.Name, Engine: engine, Node: pod.Spec.NodeName, Figures: report.Figures{},
+		Namespace: pod.Namespace, Pod: pod.Name, Engine: engine, Node: pod.Spec.NodeName, Figures: soak.Figures{},
 		Gateway: isGateway(state.Engine(engine), pod), Trouble: r.Liveness.Suspicion(pod.UID),
 	}
 	if x.Trouble == "" && !kube.PodReady(pod) {
@@ -197,6 +200,7 @@ func addStatus(x *page.Instance, in *agentpb.Instance, node *agentpb.StatusReply
 	if d := in.GetDiagnosis(); x.Trouble == "" || d.Health() == agentpb.HealthCritical {
 		x.Health, x.Trouble = d.Health(), d.Worst().GetTitle()
 		x.Finding = x.Trouble != ""
+		x.Kind = d.Worst().GetKind()
 		if v := d.GetVerdict(); v.GetBasis() == agentpb.BasisNoAnswer && !x.Finding {
 			x.Trouble = v.GetReason()
 		} else if x.Health == agentpb.HealthUnknown {
@@ -229,28 +233,26 @@ func addStatus(x *page.Instance, in *agentpb.Instance, node *agentpb.StatusReply
 }
 
 // addMeasurements adds an instance's current measurements to f.
-func addMeasurements(f report.Figures, in *agentpb.Instance) {
+func addMeasurements(f soak.Figures, in *agentpb.Instance) {
 	l := in.GetLoad()
 	if l != nil && l.StatementsPerSecond != nil {
-		figure := report.Errors
-		// An older agent counts requests that it could not parse as successes, so its error rate is
-		// unreliable.
-		if t := in.GetTraffic(); l.ErrorsPerSecond == nil || t != nil && t.Unread == nil {
-			figure = report.ErrorsSeen // shown as unknown
+		figure := soak.Errors
+		if l.ErrorsPerSecond == nil {
+			figure = soak.ErrorsSeen // shown as unknown
 		}
-		f[report.Rate], f[figure] = l.GetStatementsPerSecond(), l.GetErrorsPerSecond()
+		f[soak.Rate], f[figure] = l.GetStatementsPerSecond(), l.GetErrorsPerSecond()
 	}
 	if l.GetP99() != nil {
-		f[report.P99] = l.GetP99().AsDuration().Seconds()
+		f[soak.P99] = l.GetP99().AsDuration().Seconds()
 	}
 	if l != nil && l.CpuCores != nil {
-		f[report.CPU] = l.GetCpuCores()
+		f[soak.CPU] = l.GetCpuCores()
 	}
 	if n := in.GetResources().GetMemoryInUseBytes(); n > 0 {
-		f[report.MemoryInUse] = float64(n)
+		f[soak.MemoryInUse] = float64(n)
 	}
 	if lag := l.GetReplicationDelay(); lag != nil {
-		f[report.Lag] = lag.AsDuration().Seconds()
+		f[soak.Lag] = lag.AsDuration().Seconds()
 	}
 }
 

@@ -14,10 +14,10 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/internal/fixture"
 	"github.com/mooring-dev/mooring/controller/page"
 	"github.com/mooring-dev/mooring/controller/query"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 func TestACrashedServerWithoutAPolicyStaysListed(t *testing.T) {
@@ -54,7 +54,7 @@ func TestALargeFleetFitsIntoOneReplyAndShowsTheBusiest(t *testing.T) {
 		for range 20 {
 			in.Recent.Trend = append(in.Recent.Trend, 9*rand.Float32())
 		}
-		all[i] = page.Instance{Pod: fmt.Sprint("db-", i), Node: fmt.Sprint("node-", rand.N(1000)), Figures: report.Figures{}}
+		all[i] = page.Instance{Pod: fmt.Sprint("db-", i), Node: fmt.Sprint("node-", rand.N(1000)), Figures: soak.Figures{}}
 		addStatus(&all[i], in, nil)
 	}
 	key, err := ecdh.P256().GenerateKey(nil)

@@ -128,16 +128,16 @@ func (w *Server) send(out http.ResponseWriter, in *http.Request, data map[string
 	as := in.PathValue("as")
 	kind := map[string]struct{ key, content string }{"html": {report.HTMLKey, "text/html; charset=utf-8"}, "json": {report.JSONKey, "application/json"}}[as]
 	if kind.key == "" {
-		w.failed(out, errNoPage)
+		w.failed(out, in, errNoPage)
 		return
 	}
 	if err != nil {
-		w.failed(out, err)
+		w.failed(out, in, err)
 		return
 	}
 	text, err := report.Open(data, kind.key)
 	if err != nil {
-		w.failed(out, err)
+		w.failed(out, in, err)
 		return
 	}
 	// Any user who can write ConfigMaps in the namespace controls this content. The browser must run no

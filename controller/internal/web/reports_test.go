@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
@@ -36,9 +37,9 @@ func (s *site) drilled(names ...string) {
 			}
 		})
 		_, data, err := report.New(e, ended.Time, nil, func(*v1alpha1.ChaosTargetStatus) report.Memory {
-			return report.Memory{Steps: []report.Measured{
-				{Start: began.Add(-time.Minute), Step: report.Step{Seconds: 60, Figures: report.Figures{report.Rate: 800}}},
-				{Start: began.Time, Step: report.Step{Seconds: 60, Figures: report.Figures{report.Rate: 100 * float64(i+1)}}},
+			return report.Memory{Steps: []soak.Measured{
+				{Start: began.Add(-time.Minute), Step: soak.Step{Seconds: 60, Figures: soak.Figures{soak.Rate: 800}}},
+				{Start: began.Time, Step: soak.Step{Seconds: 60, Figures: soak.Figures{soak.Rate: 100 * float64(i+1)}}},
 			}}
 		}).Pack()
 		require.NoError(s, err)
@@ -72,11 +73,11 @@ func TestReportsAreListedAndOpened(t *testing.T) {
 		status      int
 		says, not   []string
 	}{
-		{"db", "/reports", 200, []string{"/reports/db/monday/html", "/reports/db/monday/json", "/reports/db/tuesday/beside/monday", "s3://drills/gone.html"}, []string{"/reports/db/monday/beside", "lag"}},
+		{"db", "/reports", 200, []string{"reports/db/monday/html", "reports/db/monday/json", "reports/db/tuesday/beside/monday", "s3://drills/gone.html"}, []string{"reports/db/monday/beside", "lag"}},
 		{"else", "/reports", 200, []string{"No reports found"}, []string{"monday"}},
 		{"all", "/reports/db/monday/html", 200, []string{"<!doctype html>", "net-delay delay=300ms", "<svg"}, nil},
 		{"all", "/reports/db/tuesday/beside/monday", 200, []string{"800 → 200 (×0.25)", "800 → 100 (×0.125)", "<svg"}, []string{"live.js"}},
-		{"all", "/experiments/db/tuesday", 200, []string{"/reports/db/tuesday/html", "/reports/db/tuesday/beside/monday"}, nil},
+		{"all", "/experiments/db/tuesday", 200, []string{"reports/db/tuesday/html", "reports/db/tuesday/beside/monday"}, nil},
 		{"db", "/reports/db/monday/html", 404, []string{"you cannot get ConfigMaps in namespace db"}, []string{"net-delay"}},
 		{"db", "/reports/db/tuesday/beside/monday", 404, []string{"you cannot get ConfigMaps in namespace db"}, nil},
 		{"else", "/reports/db/monday/json", 404, []string{"does not exist, or you do not have permission"}, []string{"net-delay"}},
@@ -138,7 +139,7 @@ func TestDrillsAreListedAndOpened(t *testing.T) {
 		return data, nil
 	}
 	_, body, _ := s.get("db", "/reports")
-	require.Contains(t, body, "/drills/db/payday/html")
+	require.Contains(t, body, "drills/db/payday/html")
 	_, body, header := s.get("db", "/drills/db/payday/html")
 	require.Contains(t, body, "Chaos workflow in namespace db")
 	require.Contains(t, header.Get("Content-Security-Policy"), "sandbox")

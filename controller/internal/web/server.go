@@ -71,6 +71,8 @@ type Server struct {
 	// reading ensures that only one report is decoded at a time. Users can write report ConfigMaps, so a
 	// report may be very large.
 	reading sync.Mutex
+	// updates limits the live updates that are built at a time.
+	updates slots
 }
 
 // NewServer returns a Server. It uses config to create its own clients for access reviews.
@@ -84,7 +86,7 @@ func NewServer(
 	}
 	return &Server{
 		kube: c, agents: agents, inventory: inv, liveness: liveness, auth: auth, leader: leader, namespace: namespace,
-		log: log, now: time.Now, streams: make(chan struct{}, maxStreams), every: liveEvery,
+		log: log, now: time.Now, streams: make(chan struct{}, maxStreams), every: liveEvery, updates: make(slots, maxUpdates),
 	}, nil
 }
 
@@ -100,19 +102,23 @@ func (w *Server) Serve(ctx context.Context, l net.Listener) error {
 
 // Handler returns the routes of the web UI.
 func (w *Server) Handler() http.Handler {
+	pages := make(slots, maxPages)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /style.css", page.ServeAsset)
 	mux.HandleFunc("GET /live.js", page.ServeAsset)
+	mux.HandleFunc("GET /access.js", page.ServeAsset)
+	mux.HandleFunc("GET /access", w.access)
 	mux.HandleFunc("POST /login", w.login)
 	mux.HandleFunc("POST /logout", w.logout)
 	mux.HandleFunc("GET /live", w.live)
-	mux.HandleFunc("GET /reports/{namespace}/{name}/{as}", w.report)
-	mux.HandleFunc("GET /reports/{namespace}/{name}/beside/{other}", w.compare)
-	mux.HandleFunc("GET /drills/{namespace}/{name}/{as}", w.drill)
-	mux.HandleFunc("GET /", w.show)
+	mux.HandleFunc("GET /reports/{namespace}/{name}/{as}", pages.limit(w.report))
+	mux.HandleFunc("GET /reports/{namespace}/{name}/beside/{other}", pages.limit(w.compare))
+	mux.HandleFunc("GET /drills/{namespace}/{name}/{as}", pages.limit(w.drill))
+	mux.HandleFunc("GET /", pages.limit(w.show))
+	routes := belowSessionPath(mux)
 	return http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
 		page.Protect(out.Header())
-		mux.ServeHTTP(out, in)
+		routes.ServeHTTP(out, in)
 	})
 }
 
@@ -130,10 +136,10 @@ func (w *Server) write(out http.ResponseWriter, in *http.Request, v *viewer, m p
 		nodes, err = w.auth.maySee(in.Context(), v, "")
 	}
 	if err != nil {
-		w.failed(out, err)
+		w.failed(out, in, err)
 		return
 	}
-	page.Frame{User: v.name, Now: w.utc(), Nodes: nodes}.Serve(out, m, http.StatusOK)
+	page.Frame{User: v.name, Now: w.utc(), Nodes: nodes, Base: baseOf(in)}.Serve(out, m, http.StatusOK)
 }
 
 func (w *Server) utc() time.Time {
@@ -149,7 +155,7 @@ func (w *Server) enter(out http.ResponseWriter, in *http.Request) *viewer {
 			message = fmt.Sprintf("The leader is %s. Only the leader is connected to the agents. To reach it, run: kubectl port-forward -n %s pod/%s 9753", name, w.namespace, name)
 		}
 		out.WriteHeader(http.StatusServiceUnavailable)
-		_ = page.Apart(out, "This controller is not the leader", message)
+		_ = page.Apart(out, baseOf(in), "This controller is not the leader", message)
 		return nil
 	}
 	v, err := w.auth.authenticate(in)
@@ -161,8 +167,7 @@ func (w *Server) enter(out http.ResponseWriter, in *http.Request) *viewer {
 		} else if no.why != "" {
 			message = no.why
 		}
-		out.WriteHeader(http.StatusUnauthorized)
-		_ = page.Login(out, message)
+		requireLogin(out, message, in.URL.RequestURI())
 		return nil
 	}
 	return v
@@ -170,31 +175,31 @@ func (w *Server) enter(out http.ResponseWriter, in *http.Request) *viewer {
 
 var errNoPage = page.ErrNotFound
 
-func (w *Server) failed(out http.ResponseWriter, err error) {
+func (w *Server) failed(out http.ResponseWriter, in *http.Request, err error) {
 	if _, status := page.Failure(err); status == http.StatusBadRequest {
 		out.WriteHeader(status)
-		_ = page.Apart(out, "Check the address", err.Error())
+		_ = page.Apart(out, baseOf(in), "Check the address", err.Error())
 		return
 	}
 	if errors.Is(err, query.ErrForbidden) {
 		out.WriteHeader(http.StatusForbidden)
-		_ = page.Apart(out, "No access to this page", err.Error())
+		_ = page.Apart(out, baseOf(in), "No access to this page", err.Error())
 		return
 	}
 	if errors.Is(err, errNoPage) || errors.Is(err, diagnosis.ErrNoInstance) {
 		out.WriteHeader(http.StatusNotFound)
-		_ = page.Apart(out, "Not found", err.Error())
+		_ = page.Apart(out, baseOf(in), "Not found", err.Error())
 		return
 	}
 	var no noReport
 	if errors.As(err, &no) {
 		out.WriteHeader(http.StatusNotFound)
-		_ = page.Apart(out, "No report", err.Error())
+		_ = page.Apart(out, baseOf(in), "No report", err.Error())
 		return
 	}
 	w.log.Warn("failed to render a page", "component", "page", "err", err)
 	out.WriteHeader(http.StatusBadGateway)
-	_ = page.Apart(out, "Temporarily unavailable", err.Error())
+	_ = page.Apart(out, baseOf(in), "Temporarily unavailable", err.Error())
 }
 
 func (w *Server) page(ctx context.Context, v *viewer, u *url.URL) (page.Main, error) {
@@ -250,6 +255,12 @@ func (w *Server) live(out http.ResponseWriter, in *http.Request) {
 		if err != nil {
 			return page.Main{}, err
 		}
+
+		release, err := w.updates.take(ctx)
+		if err != nil {
+			return page.Main{}, err
+		}
+		defer release()
 		return w.page(ctx, v, of)
 	}}.ServeHTTP(out, in)
 }

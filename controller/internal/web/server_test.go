@@ -22,12 +22,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/controller/fleet"
 	"github.com/mooring-dev/mooring/controller/internal/fixture"
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/policy"
-	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -101,7 +101,7 @@ func newSite(t *testing.T) *site {
 		kube: s.kube, agents: s.agents, inventory: inv, liveness: policy.NewLiveness(nil, inv, now),
 		namespace: "mooring-system", log: slog.New(slog.DiscardHandler), now: now,
 		leader:  func() (string, bool) { return s.leader, s.leader == "" },
-		streams: make(chan struct{}, 1), every: 5 * time.Millisecond,
+		updates: make(slots, maxUpdates), streams: make(chan struct{}, 1), every: 5 * time.Millisecond,
 		auth: &authenticator{
 			now: func() time.Time { return s.clock }, viewers: map[[32]byte]*viewer{}, sessions: map[string]session{},
 			review: func(_ context.Context, token string) (authenticationv1.TokenReviewStatus, error) {
@@ -190,8 +190,8 @@ func TestPageUsesTheViewersPermissions(t *testing.T) {
 		}
 		require.Contains(t, header.Get("Content-Security-Policy"), "default-src 'none'")
 	}
-	require.Equal(t, 3, s.reviews, "answers are believed for a minute")
-	s.after(identityTTL)
+	require.Equal(t, 3, s.reviews, "reviews are cached")
+	s.after(reviewTTL)
 	s.get("all", "/")
 	require.Equal(t, 4, s.reviews)
 }
@@ -323,15 +323,14 @@ func TestWebPagesShowUnreadErrorsAsUnknown(t *testing.T) {
 		traffic *agentpb.Traffic
 		unknown bool
 	}{
-		"read":        {new(0.0), current, false},
-		"unread":      {nil, current, true},
-		"older agent": {new(0.0), &agentpb.Traffic{}, true},
+		"read":   {new(0.0), current, false},
+		"unread": {nil, current, true},
 	} {
-		f := report.Figures{}
+		f := soak.Figures{}
 		addMeasurements(f, &agentpb.Instance{
 			Load: &agentpb.Load{StatementsPerSecond: new(100.0), ErrorsPerSecond: c.errors}, Traffic: c.traffic,
 		})
-		require.Equal(t, c.unknown, report.Errors.Text(f) == "unknown", name)
+		require.Equal(t, c.unknown, soak.Errors.Text(f) == "unknown", name)
 	}
 }
 

@@ -18,6 +18,10 @@ func withShardStates(p *v1alpha1.DatabasePolicy, pod string, all []page.Instance
 		s := &p.Status.ShardStates[i]
 		state := page.ShardState{Is: string(s.State)}
 		in := policy.OpenShardIncident(p.Status.Incidents, s)
+		lost := policy.OpenRouteIncident(p.Status.Incidents, s)
+		if lost != nil && (in == nil || in.Severity != agentpb.HealthCritical) {
+			in = lost
+		}
 		if in != nil {
 			state.Is, state.Severity, state.Title = in.Kind, in.Severity, in.Title
 		}
@@ -35,7 +39,7 @@ func withShardStates(p *v1alpha1.DatabasePolicy, pod string, all []page.Instance
 			}
 			x := &all[at]
 			x.Shard, x.ShardState = s.Name, state
-			if state.Is == string(v1alpha1.ShardTwoPrimaries) && in != nil {
+			if in != nil && (state.Is == string(v1alpha1.ShardTwoPrimaries) || in == lost && in.Pod == m.Pod) {
 				x.Health, x.Trouble, x.Finding = in.Severity, in.Title, true
 			}
 		}

@@ -52,7 +52,7 @@ func (u *Users) Review(_ context.Context, q *admissionv1.AdmissionRequest) *admi
 		if !dryRun && json.Unmarshal(q.OldObject.Raw, &old) == nil && old.DeletionTimestamp == nil {
 			u.names.RecordDeletion(old.UID, user)
 		}
-	} else if annotations := u.names.Stamp(q.OldObject.Raw, q.Object.Raw, user); annotations != nil {
+	} else if annotations := u.names.Stamp(q.OldObject.Raw, q.Object.Raw, user, q.UserInfo.Groups...); annotations != nil {
 		// Encoding strings cannot fail.
 		response.Patch, _ = json.Marshal([]map[string]any{{"op": "add", "path": "/metadata/annotations", "value": annotations}})
 		response.PatchType = new(admissionv1.PatchTypeJSONPatch)

@@ -22,6 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/internal/inventory"
 	"github.com/mooring-dev/mooring/controller/internal/kube"
 	"github.com/mooring-dev/mooring/controller/internal/lifecycle"
+	"github.com/mooring-dev/mooring/controller/internal/policy"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -40,7 +41,7 @@ func NewSource(r *Reconcilers, add interface{ Add(Key) }) *Source { return &Sour
 
 // watched returns an object of each type that is watched.
 func watched() []client.Object {
-	return []client.Object{&corev1.Pod{}, &v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}, kube.NodeMetadata()}
+	return []client.Object{&corev1.Pod{}, &corev1.Service{}, &v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}, kube.NodeMetadata()}
 }
 
 // Register subscribes to the events of a cache.
@@ -73,6 +74,9 @@ func (s *Source) Event(old, new any) {
 	if h := &s.r.Handover; leading || h.Started.Load() && !h.Replaced.Load() {
 		s.r.Observe(old, new)
 	}
+	if pod, ok := old.(*corev1.Pod); ok && new == nil {
+		s.r.Inventory.PodDeleted(pod, time.Now())
+	}
 	if !leading {
 		return
 	}
@@ -84,6 +88,8 @@ func (s *Source) Event(old, new any) {
 	case *corev1.Pod:
 		was, _ := old.(*corev1.Pod)
 		s.pod(was, o, new == nil)
+	case *corev1.Service:
+		s.policiesIn(o.Namespace)
 	case *v1alpha1.DatabasePolicy:
 		was, _ := old.(*v1alpha1.DatabasePolicy)
 		s.policy(was, o, new == nil)
@@ -191,6 +197,9 @@ func (s *Source) pod(was, is *corev1.Pod, gone bool) {
 	if err != nil {
 		return // the cache has not started; its initial events will follow
 	}
+	if policy.IsGateway(all, is) {
+		s.policiesIn(is.Namespace)
+	}
 	matched := false
 	for i := range all {
 		p := &all[i]
@@ -202,13 +211,14 @@ func (s *Source) pod(was, is *corev1.Pod, gone bool) {
 			s.add.Add(keyOf(KindPolicy, p))
 		}
 	}
-	if !matched {
-		return
-	}
-	if is.Spec.NodeName != "" {
+	// The agent hides the texts of any pod until it has heard of it.
+	arrived := was == nil || was.Spec.NodeName == "" || was.UID != is.UID || !maps.Equal(was.Labels, is.Labels)
+	if is.Spec.NodeName != "" && (matched || arrived) {
 		s.add.Add(Key{Kind: KindNode, Name: is.Spec.NodeName})
 	}
-	s.resizes(ctx, is, true)
+	if matched {
+		s.resizes(ctx, is, true)
+	}
 }
 
 // policy handles an event of a policy. It enqueues all policies of the namespace, which may conflict
@@ -217,18 +227,23 @@ func (s *Source) policy(was, is *v1alpha1.DatabasePolicy, gone bool) {
 	if was != nil && !gone && was.Generation == is.Generation && was.UID == is.UID {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
 	s.add.Add(keyOf(KindPolicy, is))
 	if autoscale.Configured(is) || was != nil && autoscale.Configured(was) {
 		s.add.Add(keyOf(KindAutoscale, is))
 	}
-	if all, err := s.r.Inventory.Policies(ctx, is.Namespace, kube.NoCopy); err == nil {
-		for i := range all {
-			s.add.Add(keyOf(KindPolicy, &all[i]))
-		}
-	}
+	s.policiesIn(is.Namespace)
 	s.allNodes()
+}
+
+// policiesIn enqueues the policies of a namespace.
+func (s *Source) policiesIn(namespace string) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+
+	all, _ := s.r.Inventory.Policies(ctx, namespace, kube.NoCopy) // it fails only before the cache has started
+	for i := range all {
+		s.add.Add(keyOf(KindPolicy, &all[i]))
+	}
 }
 
 // Agent handles a change in the status or the connection of a node's agent.
@@ -251,7 +266,7 @@ func (s *Source) Agent(node string) {
 		}
 		for p := range all {
 			if inventory.Matches(&all[p], pod) {
-				if autoscale.Configured(&all[p]) {
+				if autoscale.Scales(&all[p]) {
 					s.add.Add(keyOf(KindAutoscale, &all[p]))
 				}
 				s.add.Add(keyOf(KindPolicy, &all[p]))

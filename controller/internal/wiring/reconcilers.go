@@ -108,7 +108,7 @@ func New(d Dependencies) *Reconcilers {
 	requesters := requester.NewRegistry(d.Kube, d.Place.Namespace)
 	d.Kube.BeforeWrite = requesters.RecordOwn
 	r.trail = requester.NewTrail(requesters, d.Log)
-	gate := disruption.NewGate(d.Kube, d.Agents, r.Inventory, r.Term, d.Now)
+	gate := disruption.NewGate(d.Kube, d.Agents, r.Inventory, r.Term, requesters, d.Now)
 	gate.RequireVerified = d.RequireVerified
 	reporter := reporting.New(d.Kube, d.Agents, r.Inventory, d.Archive, d.Registry, d.Log, d.Now)
 

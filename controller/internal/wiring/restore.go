@@ -14,7 +14,7 @@ import (
 // MarkInterval is the time between two calls of MarkOriginals.
 const MarkInterval = 30 * time.Second
 
-// MarkOriginals marks the work that an earlier release started or that has lost its mark, so that a restore does not
+// MarkOriginals marks the work that has run but has no mark, so that a restore does not
 // run it again. Reconcilers mark only new objects, because a long history must not delay active faults.
 func (r *Reconcilers) MarkOriginals(ctx context.Context) {
 	all, failure := r.userObjects(ctx)

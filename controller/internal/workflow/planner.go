@@ -132,7 +132,7 @@ func (pl *Planner) template(ctx context.Context, w *v1alpha1.ChaosWorkflow, name
 		return nil, kube.Reject("InvalidTemplate", "ChaosTemplate %q: %s", name, t.Annotations[kube.InvalidAnnotation]), nil
 	}
 	is, st := fmt.Sprintf("%s/%d", t.UID, t.Generation), &w.Status
-	if was := st.Templates[name]; was != "" && was != is { // older releases recorded no version
+	if was := st.Templates[name]; was != "" && was != is {
 		return nil, kube.Reject("TemplateChanged", "ChaosTemplate %q changed after the workflow started: create a new workflow to use the new version", name), nil
 	}
 	if st.Templates == nil {

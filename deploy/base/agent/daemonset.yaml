@@ -22,6 +22,8 @@ spec:
       labels:
         app.kubernetes.io/name: mooring-agent
         app.kubernetes.io/part-of: mooring
+        # The ServiceMonitor sends its token only to agents with this label.
+        mooring.dev/metrics-tls: "true"
     spec:
       serviceAccountName: mooring-agent
       priorityClassName: mooring-agent-nonpreempting
@@ -42,7 +44,7 @@ spec:
       enableServiceLinks: false
       containers:
       - name: agent
-        image: mooring-agent:v0.8.0
+        image: mooring-agent:v0.9.0
         args:
         - --kubernetes
         - --node=$(NODE_NAME)
@@ -50,6 +52,7 @@ spec:
         - --listen=:9751
         - --tls-dir=/etc/mooring/tls
         - --log-json
+        - --tls-text-by-default
         env:
         - name: NODE_NAME
           valueFrom:

@@ -56,13 +56,14 @@ spec:
           type: RuntimeDefault
       containers:
       - name: controller
-        image: mooring-controller:v0.8.0
+        image: mooring-controller:v0.9.0
         args:
         - --tls-dir=/etc/mooring/tls
         - --metrics=:9752
         - --namespace=$(POD_NAMESPACE)
         - --identity=$(POD_NAME)
         - --log-json
+        - --record-users=:9757
         env:
         - name: POD_NAME
           valueFrom:

@@ -7,3 +7,4 @@ resources:
 - disruption.yaml
 - network.yaml
 - service.yaml
+- users.yaml

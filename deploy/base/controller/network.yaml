@@ -18,6 +18,8 @@ spec:
   - ports:
     - port: 9752
       protocol: TCP
+    - port: 9757
+      protocol: TCP
   egress:
   # No addresses: those of the API server and of the nodes differ from cluster to
   # cluster. Narrow these in an overlay where they are known.

@@ -106,10 +106,17 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]
-# Whom a network fault means by peerService, and the cluster IPs through which its target reaches its peers.
+# Whether clients can reach a database, and whom a network fault means by peerService.
 - apiGroups: [""]
   resources: [services]
-  verbs: [get, list]
+  verbs: [get, list, watch]
+# Where a Service without a selector leads. Endpoints are read before Kubernetes 1.21.
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [list]
+- apiGroups: [""]
+  resources: [endpoints]
+  verbs: [list]
 # Limits are changed through a pod's kubelet. The only change to a pod; it reaches
 # pods of every namespace, since databases do.
 - apiGroups: [""]

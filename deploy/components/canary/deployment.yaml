@@ -34,7 +34,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: canary
-        image: mooring-controller:v0.8.0
+        image: mooring-controller:v0.9.0
         args:
         - canary
         - --identity=$(POD_NAME)

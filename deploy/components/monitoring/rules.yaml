@@ -30,8 +30,6 @@ spec:
         > 0)
       record: instance:db_server_operation_errors:ratio5m
     - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_load_seconds_total[5m]))
-        or sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_sum{db_operation_name!="auth"}[5m]))
-        or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!="auth"}[5m])))
       record: instance:db_server_load:rate5m
     - expr: histogram_quantile(0.5, sum by (node, namespace, pod, container, instance,
         db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))
@@ -852,6 +850,23 @@ spec:
           $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
           $r | label "grade") "-" }}{{ else }}-{{ end }}'
         severity: critical
+    - alert: DBShardUnreachable
+      annotations:
+        description: The shard's Service has no ready endpoint, or none of its gateways
+          runs.
+        runbook: Run `kubectl mooring diagnose --policy POLICY`. Check the Service's
+          selector and the gateways' pods.
+        summary: Shard {{ $labels.shard }} of policy {{ $labels.namespace }}/{{ $labels.policy
+          }} has no way in
+      expr: max by (namespace, policy, db_cluster, shard) (mooring_controller_shard_incident{state="unreachable"})
+      for: 1m
+      labels:
+        db_cluster: '{{ $labels.db_cluster }}'
+        grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+          or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+          $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+          $r | label "grade") "-" }}{{ else }}-{{ end }}'
+        severity: critical
     - alert: DBShardTwoPrimaries
       annotations:
         description: Several members of one shard report that they are its primary,
@@ -1223,8 +1238,8 @@ spec:
         description: Recreated pods have their template's size instead of that of
           an InstanceResize.
         runbook: Its Kept condition lists the pods and the template's patch, which
-          restarts them. Create a new resize, or set `spec.resize.reapply`. If the
-          template is correct, delete the old resize.
+          restarts them. Create a new resize, or remove the obstacle that the condition
+          names. If the template is correct, delete the old resize.
         summary: '{{ $value }} instances of policy {{ $labels.namespace }}/{{ $labels.policy
           }} reverted to their template size'
       expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0

@@ -1,10 +1,10 @@
-# Requires TLS and a Kubernetes token for the metrics of the agents and the controller.
+# Requires TLS and a Kubernetes token for all metrics of the agents and the controller.
 # To enable it, add this to your overlay, after the component monitoring if you use that:
 #   components: [../../components/secure-metrics]
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-- rbac.yaml
+- token.yaml
 patches:
 - target: {kind: DaemonSet, name: mooring-agent}
   patch: |-
@@ -23,19 +23,20 @@ patches:
     - op: add
       path: /spec/template/spec/volumes/-
       value: {name: metrics-tls, secret: {secretName: mooring-agent-tls, defaultMode: 0440}}
-- target: {kind: ClusterRole, name: mooring-doctor}
+- target: {kind: ServiceMonitor, name: mooring-agent}
   patch: |-
-    - op: add
-      path: /rules/-
-      value: {apiGroups: [""], resources: [secrets], resourceNames: [mooring-metrics], verbs: [get]}
-- target: {kind: ServiceMonitor, name: mooring-(agent|controller)}
+    - op: remove
+      path: /spec/endpoints/1
+    - op: remove
+      path: /spec/endpoints/0/relabelings/1
+- target: {kind: ServiceMonitor, name: mooring-controller}
   patch: |-
     - op: add
       path: /spec/endpoints/0/scheme
       value: https
     - op: add
       path: /spec/endpoints/0/bearerTokenSecret
-      value: {name: mooring-metrics, key: token}
+      value: {name: mooring-prometheus, key: token}
     - op: add
       path: /spec/endpoints/0/tlsConfig
       value: {serverName: mooring-agent, ca: {secret: {name: mooring-agent-tls, key: ca.crt}}}

@@ -1,12 +1,4 @@
-# Reads statements inside TLS, unless a policy sets spec.statements.tlsText to false. It is not part of
-# the base, so that an upgrade does not reveal texts that TLS has kept out of metrics.
-# To enable it, add this to your overlay:
-#   components: [../../components/tls-text]
+# This is the default, so the component changes nothing. The component no-tls-text turns it off.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-patches:
-- target: {kind: DaemonSet, name: mooring-agent}
-  patch: |-
-    - op: add
-      path: /spec/template/spec/containers/0/args/-
-      value: --tls-text-by-default
+resources: []

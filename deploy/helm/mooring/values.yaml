@@ -38,8 +38,8 @@ agent:
   diskDelay: false
   # Grant the capability SETUID. Required if a policy's spec.probe.socketUser is not root.
   socketLogins: false
-  # Read statements inside TLS, unless a policy sets tlsText to false. With auto, `helm install` turns
-  # this on and `helm upgrade` keeps it as it is. `helm template` and Argo CD require true to turn it on.
+  # Read statements inside TLS, unless a policy sets tlsText to false. With false, no policy can turn it on.
+  # auto is true, except that `helm upgrade` keeps the setting of the installed agents.
   tlsText: auto
   # Path of the container runtime's CRI socket on the nodes. Leave empty for the default path of
   # containerd, k3s, RKE2, CRI-O, iSulad or Docker.
@@ -153,12 +153,11 @@ canary:
     limits:
       memory: 512Mi
 
-# Require TLS and a Kubernetes token for metrics. The ServiceMonitors follow this setting.
+# Require TLS and a Kubernetes token for all metrics, not only for statement texts. The ServiceMonitors follow this setting.
 secureMetrics: false
 
-# Require accept: Damage for a harmful fault unless its engine and operator are verified to recover from it. With auto,
-# `helm install` turns this on and `helm upgrade` keeps it as it is. `helm template` and Argo CD require true.
-requireVerified: auto
+# Require accept: Damage for a harmful fault unless the database is verified to recover from it with its data.
+requireVerified: true
 
 networkPolicy:
   enabled: true

@@ -697,6 +697,23 @@ groups:
         $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
         $r | label "grade") "-" }}{{ else }}-{{ end }}'
       severity: critical
+  - alert: DBShardUnreachable
+    annotations:
+      description: The shard's Service has no ready endpoint, or none of its gateways
+        runs.
+      runbook: Run `kubectl mooring diagnose --policy POLICY`. Check the Service's
+        selector and the gateways' pods.
+      summary: Shard {{ $labels.shard }} of policy {{ $labels.namespace }}/{{ $labels.policy
+        }} has no way in
+    expr: max by (namespace, policy, db_cluster, shard) (mooring_controller_shard_incident{state="unreachable"})
+    for: 1m
+    labels:
+      db_cluster: '{{ $labels.db_cluster }}'
+      grade: '{{ $r := printf "group by (grade) (pod:mooring_routing:info{policy=''%[1]s/%[2]s''})
+        or on () group by (grade) (last_over_time(pod:mooring_routing:info{policy=''%[1]s/%[2]s''}[1w]))"
+        $labels.namespace $labels.policy | query }}{{ if eq (len $r) 1 }}{{ or (first
+        $r | label "grade") "-" }}{{ else }}-{{ end }}'
+      severity: critical
   - alert: DBShardTwoPrimaries
     annotations:
       description: Several members of one shard report that they are its primary,
@@ -1064,8 +1081,8 @@ groups:
       description: Recreated pods have their template's size instead of that of an
         InstanceResize.
       runbook: Its Kept condition lists the pods and the template's patch, which restarts
-        them. Create a new resize, or set `spec.resize.reapply`. If the template is
-        correct, delete the old resize.
+        them. Create a new resize, or remove the obstacle that the condition names.
+        If the template is correct, delete the old resize.
       summary: '{{ $value }} instances of policy {{ $labels.namespace }}/{{ $labels.policy
         }} reverted to their template size'
     expr: max by (namespace, policy) (mooring_controller_lost_sizes) > 0

@@ -21,8 +21,6 @@ groups:
       > 0)
     record: instance:db_server_operation_errors:ratio5m
   - expr: sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_load_seconds_total[5m]))
-      or sum by (node, namespace, pod, container, instance, db_system_name) (rate(db_server_operation_duration_seconds_sum{db_operation_name!="auth"}[5m]))
-      or sum by (node, namespace, pod, container, instance, db_system_name) (histogram_sum(rate(db_server_operation_duration_seconds{db_operation_name!="auth"}[5m])))
     record: instance:db_server_load:rate5m
   - expr: histogram_quantile(0.5, sum by (node, namespace, pod, container, instance,
       db_system_name) (rate(db_server_operation_duration_seconds{db_operation_name!~"auth|copy|ddl|admin|fetch|bulk"}[5m])))

@@ -1,10 +1,8 @@
 // Inspection (spec.probe.inspect) for MongoDB 5.0 and later. Run it with mongosh on the primary of each replica set, after
-// ../mongodb.js. The account can read no document of an application.
+// ../mongodb.js. The account can read no document of an application and no password hash.
 //
-// Mooring never asks for credentials, but someone with this account's password could read their hashes through viewUser.
-// Without viewUser, the checks of accounts are unknown.
+// It lacks the action viewUser, which would also return the hashes of passwords. The checks of accounts are then unknown.
 db.getSiblingDB("admin").runCommand({"createRole": "mooringInspect", "roles": [], "privileges": [
-  {"resource": {"db": "", "collection": ""}, "actions": ["listCollections", "viewRole", "viewUser"]},
-  {"resource": {"cluster": true}, "actions": ["viewUser"]}
+  {"resource": {"db": "", "collection": ""}, "actions": ["listCollections", "viewRole"]}
 ]});
 db.getSiblingDB("admin").runCommand({"grantRolesToUser": "mooring", "roles": ["mooringInspect"]});

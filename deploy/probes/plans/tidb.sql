@@ -4,6 +4,10 @@
 -- CAN THE ACCOUNT READ ROWS? No, unless you add the last grant. Plans come from the statement summary. PROCESS does show
 -- the statements of other sessions with their values.
 
+-- This script creates no login, and fails unless ../tidb.sql has created the account with your password. Without this
+-- mode, GRANT would create one that has none.
+SET SESSION sql_mode = 'NO_AUTO_CREATE_USER';
+
 -- For the columns and indexes of the tables, and the age of their statistics:
 GRANT REFERENCES ON shop.* TO mooring@'127.0.0.1', mooring@'::1';
 GRANT SELECT ON mysql.stats_meta TO mooring@'127.0.0.1', mooring@'::1';

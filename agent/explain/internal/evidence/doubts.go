@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -86,7 +87,18 @@ func (l *Log) delays(s *period.Step) (v state.Verdict) {
 	if slices.ContainsFunc(s.Digests, func(d trend.DigestSummary) bool { return !period.IsMixed(d.ID) }) {
 		l.means.add(s.Total.Mean().Seconds())
 	} else {
+		v = cmp.Or(v, l.slowerAfterSchemaChange(s))
 		check("mean statement", &l.means, s.Total.Mean())
 	}
 	return v
+}
+
+// slowerAfterSchemaChange has the lower thresholds with which digests would show a worse plan.
+func (l *Log) slowerAfterSchemaChange(s *period.Step) state.Verdict {
+	usual, _ := l.means.quartiles()
+	least := max(threshold.SlowFactor.Value()*usual, usual+threshold.SlowExcess.Value())
+	if usual == 0 || s.End().Sub(l.altered) > keptSteps*trend.Step || s.Total.Mean().Seconds() < least {
+		return state.Verdict{}
+	}
+	return slower("mean statement", period.Seconds(usual), s.Total.Mean())
 }

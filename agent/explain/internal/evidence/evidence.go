@@ -19,7 +19,11 @@ type Log struct {
 	// first and end delimit the steps so far.
 	first, end time.Time
 	latest     state.Verdict
-	traffic    traffic
+	// altered is the end of the latest step that may have changed plans.
+	altered time.Time
+	// doubted is for how long the steps have not been healthy.
+	doubted time.Duration
+	traffic traffic
 	// These have the latencies of statements and transactions in seconds.
 	medians, means, transactions series
 	// served is the end of the latest step in which a call succeeded.
@@ -39,8 +43,24 @@ func (l *Log) Add(engine state.Engine, s *period.Step) {
 	if s.Total.Calls > s.Total.Errors {
 		l.served = l.end
 	}
+	if period.ChangesPlans(s) {
+		l.altered = l.end
+	}
 	l.latest = cmp.Or(
 		unanswered(s), unmeasured(engine, s), l.failures.add(engine, s), impaired(s), l.delays(s), l.traffic.change(s), l.service(s))
+	l.doubted += s.Length
+	if l.latest.Value == state.VerdictHealthy {
+		l.doubted = 0
+	}
+}
+
+// Judgment returns what the latest step shows. A doubt is lasting if it has lasted as long as a finding must.
+func (l *Log) Judgment() trend.Judgment {
+	j := trend.Judgment{Evidence: l.latest, Lasting: l.doubted >= threshold.MinDuration.Time()-trend.Step/10}
+	if j.Evidence.Value == state.VerdictHealthy {
+		j.Evidence.Measured = "" // a period has its own figures
+	}
+	return j
 }
 
 // At returns what the steps show about a moment after their end.
@@ -50,6 +70,10 @@ func (l *Log) At(now time.Time) state.Verdict {
 		return NoData
 	case l.latest.Value == state.VerdictHealthy && now.Sub(l.first) < threshold.FirstVerdict.Time():
 		return tooEarly
+	case l.latest.Value == state.VerdictHealthy && l.traffic.left:
+		v := l.latest
+		v.Basis = BasisClientsLeft
+		return v
 	}
 	return l.latest
 }
@@ -63,33 +87,39 @@ func Present(h *trend.History, now time.Time) state.Verdict {
 	return l.At(now)
 }
 
-// Period returns what a history shows about a window. A doubt counts if it lasts as long as a finding must.
+// Period returns what a history shows about a window. It judges only the steps that were not judged at the time.
 func Period(h *trend.History, from, to time.Time) state.Verdict {
 	var l Log
-	var healthy, doubt state.Verdict
-	var lasted time.Duration
+	var sum period.Step
 	covered := from
 	for i := range h.Points {
 		s := &h.Points[i]
-		if l.Add(state.Engine(h.Engine), s); !s.End().After(from) {
+		l.Add(state.Engine(h.Engine), s)
+		if !s.End().After(from) {
 			continue
 		}
 		if i > 0 && s.Start.Sub(covered) > trend.MaxGap {
 			return gap
 		}
 		covered = s.End()
-		if l.latest.Value == state.VerdictHealthy {
-			healthy, lasted = l.latest, 0
-			continue
+
+		j := s.Judgment
+		if !j.Known() {
+			j = l.Judgment()
 		}
-		if doubt, lasted = l.latest, lasted+s.Length; lasted >= threshold.MinDuration.Time()-trend.Step/10 {
-			return doubt
-		}
+		sum = trend.Merge([]period.Step{sum, {Length: s.Length, Total: s.Total, Judgment: j}}, 0)
 	}
-	if to.Sub(covered) > trend.MaxGap {
+
+	switch v := sum.Judgment.Evidence; {
+	case sum.Judgment.Lasting:
+		return v
+	case to.Sub(covered) > trend.MaxGap, !sum.Judgment.Known():
 		return gap
+	case v.Value == state.VerdictHealthy && sum.Total.Calls > sum.Total.Errors:
+		return served(&sum)
+	default:
+		return v
 	}
-	return cmp.Or(healthy, doubt, gap)
 }
 
 // service returns the positive evidence, or says that there is none.

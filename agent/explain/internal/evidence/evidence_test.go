@@ -73,13 +73,13 @@ func TestBasis(t *testing.T) {
 		"less work is usual":     {6 * time.Minute, fifthFewer, "served"},
 		"a long partition":       {50 * time.Minute, silence, "fewer-calls"},
 		"idle pools":             {70 * time.Minute, silence, "idle"},
-		"clients have left":      {trend.Step, left, "idle"},
+		"clients have left":      {trend.Step, left, "clients-left"},
 		"clients try to return":  {trend.Step, both(left, func(s *step) { s.Activity.Segments = 40 }), "fewer-calls"},
-		"a pause without login":  {30 * time.Second, both(left, noLogin), "served"},
+		"a pause without login":  {30 * time.Second, both(left, noLogin), "clients-left"},
 		"idle without a login":   {2 * time.Minute, both(left, noLogin), "no-traffic"},
 		"only a stuck statement": {trend.Step, both(left, stuck), "unfinished"},
 		"stuck beside the probe": {trend.Step, both(both(left, stuck), func(s *step) { s.Total.Calls = 4 }), "unfinished"},
-		"a leader election":      {trend.Step, both(both(left, stuck), func(s *step) { s.Sessions.Advisory = []string{"a"} }), "idle"},
+		"a leader election":      {trend.Step, both(both(left, stuck), func(s *step) { s.Sessions.Advisory = []string{"a"} }), "clients-left"},
 		"unread TLS":             {trend.Step, unread, "unread"},
 		"the server counts none": {trend.Step, both(unread, func(s *step) { s.Reported.Known = true }), "served"},
 		"the server counts some": {trend.Step, both(unread, func(s *step) { s.Reported = trend.ReportedErrors{Known: true, Count: 99} }), "failures"},
@@ -97,7 +97,7 @@ func TestBasis(t *testing.T) {
 			extend(h, 5*time.Minute, calm)
 			v := Present(h, extend(h, c.lasts, c.edit))
 			require.Equal(t, c.want, v.Basis)
-			require.Equal(t, c.want == "served" || c.want == "idle", v.Value == state.VerdictHealthy)
+			require.Equal(t, c.want == "served" || c.want == "idle" || c.want == "clients-left", v.Value == state.VerdictHealthy)
 			require.Equal(t, v.Value == state.VerdictUnknown, v.Next != "")
 			require.NotRegexp(t, `\d`, v.Reason+v.Next, "figures would change the policy's status in every step")
 		})

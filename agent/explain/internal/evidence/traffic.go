@@ -32,6 +32,8 @@ type traffic struct {
 	// since is when calls started to be missing, or zero. usual is from before that.
 	since time.Time
 	usual level
+	// left is true if the missing calls are those of clients that have closed their connections.
+	left bool
 }
 
 // level is the traffic of a calm step. floor is the lowest rate of calls that its variation explains.
@@ -53,7 +55,8 @@ func (t *traffic) change(s *period.Step) state.Verdict {
 		}
 	}
 	t.learn(now)
-	if t.since.IsZero() || t.clientsLeft(now) {
+	t.left = !t.since.IsZero() && t.clientsLeft(now)
+	if t.since.IsZero() || t.left {
 		return state.Verdict{}
 	}
 	return fewerCalls(t.usual.calls, now.calls, t.since)
@@ -85,7 +88,8 @@ func (t *traffic) baseline(s *period.Step) (usual level) {
 }
 
 // clientsLeft reports whether connections have closed along with the missing calls, and nobody tries to open others.
-// A client that is cut off cannot close its connection.
+// A client that is cut off cannot close its connection. One that only cannot open another looks the same, and just the
+// controller can tell it from one that has finished.
 func (t *traffic) clientsLeft(now level) bool {
 	if t.usual.segments == 0 {
 		return false // with host networking, attempts to connect are not measured

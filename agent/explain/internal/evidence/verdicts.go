@@ -11,6 +11,13 @@ import (
 
 // A basis is a label value of a metric, so never rename one. Reasons are stored in statuses, so only Measured has figures.
 
+// The bases of a healthy verdict that the controller reads.
+const (
+	BasisServed = "served"
+	// BasisClientsLeft replaces the others while clients that have closed their connections are missing.
+	BasisClientsLeft = "clients-left"
+)
+
 const (
 	addLogin    = "give the agent a login (spec.probe in the DatabasePolicy, or --probe-logins)"
 	repairLogin = "the probe's login fails: `instances` shows why"
@@ -38,7 +45,7 @@ var (
 )
 
 func served(s *period.Step) state.Verdict {
-	v := state.Verdict{Value: state.VerdictHealthy, Basis: "served", Reason: "clients are served"}
+	v := state.Verdict{Value: state.VerdictHealthy, Basis: BasisServed, Reason: "clients are served"}
 	if s.Total.Calls == 0 {
 		return v
 	}

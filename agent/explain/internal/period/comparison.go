@@ -28,6 +28,9 @@ type Comparison struct {
 	Norm        *Norm
 	// Late lists the usual statements that have lost time in Now. It is set only for View.Slowdown.
 	Late []Delay
+	// Changed is true if only the difference from Norm makes the run a problem. Departed is then the end of Norm's steps.
+	Changed  bool
+	Departed time.Time
 }
 
 // normBefore leaves out the step before a run, because the problem may have started within it.
@@ -39,7 +42,29 @@ func (v *View) normBefore(r Run) *Norm {
 }
 
 // Compare returns the comparison for a run that reaches the window.
-func (v *View) Compare(r Run) *Comparison { return v.compare(r, v.normBefore(r)) }
+func (v *View) Compare(r Run) *Comparison {
+	if v.kept != nil && r.From >= v.kept.first {
+		return v.compare(r, v.kept.norm)
+	}
+	return v.compare(r, v.normBefore(r))
+}
+
+// AsChange marks the run as one that only its baseline shows to be a problem.
+func (c *Comparison) AsChange() *Comparison {
+	c.Changed = true
+	c.Departed = c.View.Steps[c.Run.From].Start
+	c.date()
+	return c
+}
+
+// date sets the span of the run.
+func (c *Comparison) date() {
+	c.Span = c.View.span(c.Run)
+	if c.hasLostOnset() {
+		c.Since = c.View.kept.Onset
+		c.SinceAtLeast = false
+	}
+}
 
 func (v *View) compare(r Run, n *Norm) *Comparison {
 	c := &Comparison{View: v, Run: r, Span: v.span(r), Norm: n, Now: Merge(v.Steps[max(r.From, v.First) : r.To+1])}
@@ -83,7 +108,10 @@ func (c *Comparison) Steps() []Step { return c.View.Steps[c.Run.From : c.Run.To+
 func (c *Comparison) End() *Step { return &c.View.Steps[c.Run.To] }
 
 // Prior returns the last step in which the problem cannot have started yet.
-func (c *Comparison) Prior() *Step { return &c.View.Steps[max(0, c.Run.From-2)] }
+func (c *Comparison) Prior() *Step {
+	steps, first := c.onset()
+	return &steps[max(0, first-2)]
+}
 
 // IsOld reports whether the run has lasted too long to be an incident during which the agent started.
 func (c *Comparison) IsOld() bool { return c.View.Length(c.Run) >= threshold.UsualAfter.Time() }
@@ -100,8 +128,9 @@ func (c *Comparison) Rose(metric Metric, least float64) bool {
 func (c *Comparison) Events() (all []state.Change) {
 	// Applications run some DDL all the time, such as for temporary tables.
 	seen := map[state.Change]int{}
-	for i := range c.View.Steps[:c.Run.From+1] {
-		for _, e := range c.View.Steps[i].Changes {
+	steps, first := c.onset()
+	for i := range steps[:first+1] {
+		for _, e := range steps[i].Changes {
 			seen[state.Change{Detail: e.Detail, Digest: e.Digest}]++
 			if age := c.Since.Sub(e.Time); age < threshold.EventAge.Time() && -age <= trend.MaxGap {
 				all = append(all, e)
@@ -111,8 +140,8 @@ func (c *Comparison) Events() (all []state.Change) {
 	slices.Reverse(all)
 	// A new plan is noticed only after it has slowed its statement, and settings are read once a minute.
 	const noticedWithin = time.Minute
-	for i := c.Run.From + 1; i < len(c.View.Steps) && c.View.Steps[i].Start.Sub(c.Since) < noticedWithin; i++ {
-		for _, e := range c.View.Steps[i].Changes {
+	for i := first + 1; i < len(steps) && steps[i].Start.Sub(c.Since) < noticedWithin; i++ {
+		for _, e := range steps[i].Changes {
 			if e.Kind == state.ChangePlan || e.Kind == state.ChangeSetting {
 				all = append(all, e)
 			}

@@ -90,6 +90,19 @@ func (v *View) Touches(e state.Change, digest string) bool {
 	return false
 }
 
+// DroppedIndex reports whether an index that a digest may have used was dropped or disabled shortly before the run.
+func (c *Comparison) DroppedIndex(digest string) bool {
+	return slices.ContainsFunc(c.Events(), func(e state.Change) bool {
+		if e.Kind != state.ChangeDDL || !dropsIndex.MatchString(c.View.ChangeText(e)) {
+			return false
+		}
+		return c.View.Touches(e, digest)
+	})
+}
+
+// dropsIndex also matches constraints, which have an index, and the commands of MongoDB.
+var dropsIndex = regexp.MustCompile(`(?i)\bdrop (index|key|primary key|constraint)\b|\bdropindexes\b|\bindex \S+ (invisible|ignored)\b`)
+
 // changesExisting matches DDL that can affect statements which have run before. Most new objects cannot.
 var changesExisting = regexp.MustCompile(`(?i)^(alter|drop|rename|reindex|create (or replace|publication|rule|event|statistics)) `)
 

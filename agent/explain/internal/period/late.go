@@ -26,6 +26,8 @@ type clock struct {
 	*Norm
 	// mean and p99 are the usual seconds of a call. The mixed figures are those of the calls without a listed digest.
 	rate, mean, p99, mixedMean, mixedRunning float64
+	// schemaChanged is true if a change of the schema or of a plan makes a smaller slowdown credible.
+	schemaChanged bool
 }
 
 func newClock(n *Norm) *clock {
@@ -156,6 +158,7 @@ func (k *clock) lost(s *Step) float64 {
 		// CPU time is not noisy, so less of it counts.
 		least := max(threshold.WorkLoad.Value(), threshold.SlowExcess.Value()*s.Rate(d.Timed()))
 		noticed = noticed || s.Load(d.Waits().CPU) >= max(least, threshold.ToleratedFactor.Value()*usual)
+		noticed = noticed || k.isStillLate(d) || k.schemaChanged && hasWorsePlan(s, d)
 	}
 	crowded := lost >= max(threshold.BusyLoad.Value(), (threshold.BusyFactor.Value()-1)*expected)
 	if noticed || crowded || isNoticeable(doubled, CallRate(s)) {
@@ -164,26 +167,81 @@ func (k *clock) lost(s *Step) float64 {
 	return 0
 }
 
+// hasWorsePlan judges each call of a regular statement, however little load it causes.
+func hasWorsePlan(s *Step, d Delay) bool {
+	regular := s.Rate(d.Timed()) >= threshold.RegularRate.Value() && !IsMixed(d.ID)
+	return regular && d.exceeds(d.Waits().CPU, threshold.SlowFactor, threshold.SlowExcess.Time())
+}
+
+// isStillLate judges each call of the statement of an incident, which does not end because fewer calls arrive. CPU time
+// is steady enough for a lower threshold than the one that started the incident.
+func (k *clock) isStillLate(d Delay) bool {
+	if d.ID != k.watched || d.Timed() == 0 {
+		return false
+	}
+	own := d.Active() - d.Waits().RunQueue - d.Waits().Queued
+	return d.exceeds(own, threshold.SlowFactor, threshold.SlowExcess.Time()) ||
+		d.exceeds(d.Waits().CPU, threshold.LateFactor, threshold.SlowExcess.Time()/2)
+}
+
+// exceeds reports whether a time is a multiple of the expected one, and longer by a minimum for each call.
+func (d Delay) exceeds(actual time.Duration, factor threshold.Threshold, perCall time.Duration) bool {
+	return actual.Seconds() >= factor.Value()*d.Expected.Seconds() && actual-d.Expected >= perCall*time.Duration(d.Timed())
+}
+
 // isNoticeable judges the sessions that a rate of calls loses.
 func isNoticeable(lost, rate float64) bool {
 	return lost >= max(threshold.AddedLoad.Value(), threshold.SlowExcess.Value()*rate)
 }
 
-func (v *View) findSlowdown() *Comparison {
-	c := v.Change(func(n *Norm) Condition {
+func changesPlans(e state.Change) bool {
+	return e.Kind == state.ChangeDDL || e.Kind == state.ChangePlan
+}
+
+// ChangesPlans reports whether a step has a change of the schema or of a plan.
+func ChangesPlans(s *Step) bool { return slices.ContainsFunc(s.Changes, changesPlans) }
+
+// startsWithNewPlans requires the change to be in the first step of the run, or just before. It takes effect immediately.
+func (c *Comparison) startsWithNewPlans() bool {
+	return slices.ContainsFunc(c.Events(), func(e state.Change) bool { return changesPlans(e) && c.Since.Sub(e.Time) < trend.MinStep })
+}
+
+// findLateRun returns the latest run in which the usual statements lose time, or nil, and the clock that shows it.
+func (v *View) findLateRun(schemaChanged bool) (*Comparison, *clock) {
+	clockOf := func(n *Norm) *clock {
 		k := newClock(n)
+		k.schemaChanged = schemaChanged
+		return k
+	}
+	c := v.Change(func(n *Norm) Condition {
+		k := clockOf(n)
 		return func(s *Step) bool { return k.lost(s) > 0 }
 	})
 	if c == nil {
+		return nil, nil
+	}
+	return c, clockOf(c.Norm)
+}
+
+func (v *View) findSlowdown() *Comparison {
+	c, k := v.findLateRun(false)
+	altered := slices.ContainsFunc(v.Steps, func(s Step) bool { return ChangesPlans(&s) })
+	if altered && (c == nil || !c.Until.IsZero()) {
+		smaller, itsClock := v.findLateRun(true)
+		if smaller != nil && (c == nil || smaller.Run.To > c.Run.To) && smaller.startsWithNewPlans() {
+			c = smaller
+			k = itsClock
+		}
+	}
+	if c == nil {
 		return nil
 	}
-	k := newClock(c.Norm)
 	// A far milder start, such as noise from the node, is not part of the incident.
 	const mild = 0.1
 	for typical := k.lost(c.Now); c.Run.From < c.Run.To && k.lost(&v.Steps[c.Run.From]) < mild*typical; {
 		c.Run.From++
 	}
-	c.Span = v.span(c.Run)
+	c.date()
 	// While it lasts, its cause can change.
 	from := max(c.Run.From, v.First)
 	for c.Until.IsZero() && from < c.Run.To && v.Length(Run{from + 1, c.Run.To}) >= time.Minute {

@@ -37,6 +37,8 @@ type Norm struct {
 	length   time.Duration
 	quantile float64
 	habits   map[string]*habit
+	// watched is as trend.Baseline.Digest.
+	watched string
 }
 
 // habit is what is usual for one digest.

@@ -70,6 +70,10 @@ func (v *View) Episode(met Condition) *Comparison {
 // Change is like Episode, for a condition that depends on what is usual. The quantiles of the whole history suggest
 // an onset, and the load before that onset decides. Without such load, nothing is known to have changed.
 func (v *View) Change(unusual func(*Norm) Condition) *Comparison {
+	kept := v.changeFromKept(unusual)
+	if kept != nil && kept.Until.IsZero() {
+		return kept
+	}
 	for _, guess := range v.norms {
 		r, ok := v.findRun(0, threshold.MinDuration.Time(), unusual(guess))
 		if !ok {
@@ -77,10 +81,13 @@ func (v *View) Change(unusual func(*Norm) Condition) *Comparison {
 		}
 		if norm := v.normBefore(r); norm.Known() {
 			r, ok = v.findRun(r.From, threshold.MinDuration.Time(), unusual(norm))
-			if ok {
-				return v.compare(r, norm)
+			if ok && (kept == nil || r.To > kept.Run.To) {
+				return v.compare(r, norm).AsChange()
 			}
 		}
+	}
+	if kept != nil {
+		return kept
 	}
 	if c := v.Slowdown; c != nil && unusual(c.Norm)(c.Now) { // a cause must not appear later than its effect
 		return c
@@ -102,7 +109,7 @@ func (v *View) Recurring(count func(*Step) uint64, least Metric) (c *Comparison,
 		}
 		c = v.Compare(r)
 		if c.Norm.Known() && rate(c.Now) >= threshold.ErrorFactor.Value()*rate(c.Before) {
-			added = c.Added(rate)
+			added = c.AsChange().Added(rate)
 		}
 		break
 	}

@@ -15,6 +15,9 @@ import (
 
 // isStanding reports whether a digest waits by design. A statement that used to finish promptly never does.
 func (v *View) isStanding(id string) bool {
+	if v.kept != nil && v.kept.wasPrompt(id) {
+		return false
+	}
 	var elected bool
 	var prompt uint64
 	var asleep, serving time.Duration

@@ -39,6 +39,8 @@ type View struct {
 
 	// norms has the first guesses at what is usual. See Change.
 	norms []*Norm
+	// kept is nil unless the history has a baseline.
+	kept *keptBaseline
 }
 
 // NewView returns nil if the window has no steps.
@@ -60,6 +62,21 @@ func NewView(h *trend.History, from, to time.Time) *View {
 	if start := v.Steps[v.First].Start; start.After(from) {
 		v.From = start
 	}
+	v.kept = keptBaselineOf(v)
+	if v.kept != nil {
+		v.History = v.kept.history(h)
+	}
+	v.prepareCounts()
+	v.Window = *Merge(v.Steps[v.First:]) // it is shown, so it has no estimated times
+	v.completeTimes()
+	v.Supplies = supply.Check(v.History.Owner.Thresholds, v.Engine, v.Steps, v.First)
+	v.norms = []*Norm{newNorm(v.Steps, lowerQuartile), newNorm(v.Steps, median)}
+	v.Slowdown = v.findSlowdown()
+	return v
+}
+
+// prepareCounts removes the deliberate waits, and adds the errors that the statements do not show.
+func (v *View) prepareCounts() {
 	v.removeBlockingReads(&v.Current)
 	for i := range v.Steps {
 		v.removeBlockingReads(&v.Steps[i])
@@ -67,14 +84,12 @@ func NewView(h *trend.History, from, to time.Time) *View {
 	v.addUnreadErrors()
 	v.addWithheldRollbacks()
 	v.removeStandingWaits()
-	v.Window = *Merge(v.Steps[v.First:]) // it is shown, so it has no estimated times
+}
+
+func (v *View) completeTimes() {
 	for i := range v.Steps {
 		completeTimes(&v.Steps[i])
 	}
-	v.Supplies = supply.Check(v.History.Owner.Thresholds, v.Engine, v.Steps, v.First)
-	v.norms = []*Norm{newNorm(v.Steps, lowerQuartile), newNorm(v.Steps, median)}
-	v.Slowdown = v.findSlowdown()
-	return v
 }
 
 // Merge combines steps, and keeps all their digests.

@@ -31,10 +31,10 @@ func FindAccess(v *period.View) (found []*Access) {
 	var sum trend.SessionSummary
 	for i := range v.Steps {
 		if s := &v.Steps[i]; i >= v.First || v.To.Sub(s.End()) < accessHold {
-			sum = sum.Plus(trend.SessionSummary{Access: s.Sessions.Access})
+			sum = addToEpisode(sum, s.Sessions.Access)
 		}
 	}
-	for _, e := range sum.Plus(v.Current.Sessions).Access {
+	for _, e := range addToEpisode(sum, v.Current.Sessions.Access).Access {
 		s, ok := accessKinds[e.Kind]
 		if !ok {
 			continue
@@ -58,4 +58,25 @@ func FindAccess(v *period.View) (found []*Access) {
 		}
 	}
 	return found
+}
+
+// addToEpisode adds later events. Those of a kind whose finding had ended by then belong to an earlier incident.
+func addToEpisode(sum trend.SessionSummary, later []state.AccessEvent) trend.SessionSummary {
+	first := map[string]time.Time{}
+	for _, e := range later {
+		if t, ok := first[e.Kind]; !ok || e.First.Before(t) {
+			first[e.Kind] = e.First
+		}
+	}
+	last := map[string]time.Time{}
+	for _, e := range sum.Access {
+		if e.Last.After(last[e.Kind]) {
+			last[e.Kind] = e.Last
+		}
+	}
+
+	sum.Access = slices.DeleteFunc(sum.Access, func(e state.AccessEvent) bool {
+		return first[e.Kind].Sub(last[e.Kind]) >= accessHold
+	})
+	return sum.Plus(trend.SessionSummary{Access: later})
 }

@@ -27,7 +27,7 @@ func FindFailedConnections(v *period.View) *Connections {
 	if !v.Window.Activity.Connections.Known {
 		return nil
 	}
-	return cmp.Or(failedConnections(v), unusedConnections(v))
+	return cmp.Or(failedConnections(v), unusedConnections(v), droppedSubscribers(v))
 }
 
 func failedConnections(v *period.View) *Connections {
@@ -77,6 +77,26 @@ func unusedConnections(v *period.View) *Connections {
 	})
 	f.Loss.Exposed = period.Share(-c.Added(period.CallRate), period.CallRate(c.Before))
 	f.Behind = timedOut(v).with(Server, Logins)
+	return f
+}
+
+// droppedSubscribers finds streams that Redis ends, although none has an end of its own. The probe does not see a
+// subscriber's QUIT, so they count as failures only if the server also has much more to send.
+func droppedSubscribers(v *period.View) *Connections {
+	if v.Engine.Wire() != state.WireRedis {
+		return nil
+	}
+	c, added := v.Recurring((*period.Step).EndedStreams, func(*period.Step) float64 { return threshold.FailureRate.Value() })
+	if added == 0 {
+		return nil
+	}
+
+	f := newConnections(c, Connections{
+		Result: state.ResultClosed, Count: c.Now.EndedStreams(), Symptom: Symptom{Advice: advice.CheckOutputBuffer},
+	})
+	if HasLargerReplies(c) {
+		f.Loss = period.Loss{Failures: added}.Plus(period.AtRisk(), 1)
+	}
 	return f
 }
 

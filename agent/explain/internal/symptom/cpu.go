@@ -29,6 +29,10 @@ func FindCPUWait(v *period.View) *CPUWait {
 	if s == nil {
 		return nil
 	}
+	if s.Loss.Seconds == 0 && s.IsOld() {
+		s.Loss.Seconds = s.LostAgainstEarlierDays()
+		s.Usual = s.Usual && s.Loss.Seconds == 0
+	}
 	w := &CPUWait{Symptom: *s, Saturated: s.Now.Interval().Saturated()}
 	w.Kind, w.Advice = KindQueue, advice.CheckCPUs
 	switch {

@@ -57,11 +57,16 @@ func FindLogged(v *period.View) (found []*Logged) {
 		var lines uint64
 		for i := range v.Steps {
 			s := &v.Steps[i]
-			if n := linesOf(s, p.class); n > 0 && (i >= v.First || v.To.Sub(s.End()) < accessHold) {
-				if lines, last = lines+n, s; first == nil {
-					first = s
-				}
+			n := linesOf(s, p.class)
+			if n == 0 || i < v.First && v.To.Sub(s.End()) >= accessHold {
+				continue
 			}
+			if last == nil || s.Start.Sub(last.End()) >= accessHold { // earlier lines belong to an earlier incident
+				first = s
+				lines = 0
+			}
+			last = s
+			lines += n
 		}
 		if lines == 0 {
 			continue

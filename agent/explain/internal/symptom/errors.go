@@ -147,9 +147,17 @@ func steadyErrors(v *period.View) *Failure {
 	if slices.Contains(neverExpected, f.Class()) {
 		f.Loss.Failures = c.Now.Rate(countOf(f.Codes, f.Top))
 	} else if !c.Norm.Known() {
-		f.Loss.Exposed = withoutBaseline(c, period.ErrorShare(c.Now))
+		f.Loss.Exposed = withoutBaseline(c, steadyErrorShare(c))
 	}
 	return f
+}
+
+// steadyErrorShare leaves out duplicate keys once they have lasted, because applications provoke them by design.
+func steadyErrorShare(c *period.Comparison) float64 {
+	if !c.IsOld() {
+		return period.ErrorShare(c.Now)
+	}
+	return period.Ratio(period.UnexpectedErrors(c.Now.Total.Errors, c.Now.Codes), c.Now.Total.Calls)
 }
 
 // Deadlocks counts deadlocks. Inside TLS, only the server does.

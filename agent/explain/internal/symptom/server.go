@@ -55,7 +55,7 @@ func FindSilence(v *period.View) *Symptom {
 		return nil
 	}
 	return &Symptom{
-		Comparison: c, Kind: KindSilent, Account: Server, Loss: period.Loss{Exposed: 1}, Advice: advice.CheckServer,
+		Comparison: c.AsChange(), Kind: KindSilent, Account: Server, Loss: period.Loss{Exposed: 1}, Advice: advice.CheckServer,
 	}
 }
 

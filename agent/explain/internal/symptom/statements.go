@@ -29,7 +29,7 @@ func FindSlower(v *period.View) *Slower {
 	}
 	s := Symptom{
 		Comparison: c, Kind: KindSlowDigest, Subject: d.ID, Digest: d.ID, Account: Execution, Vague: true,
-		Loss: period.Loss{Seconds: lost}, Advice: advice.ForSplit(d.Waits()),
+		Loss: period.Loss{Seconds: lost}, Advice: adviseOnCost(c, d.ID, advice.ForSplit(d.Waits())),
 	}
 	if 2*lost < c.Lost(state.WaitClasses()...) { // any wait leaves the CPU caches cold
 		s.Behind = delays(c).scaled(2)

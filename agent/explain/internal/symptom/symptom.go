@@ -132,11 +132,12 @@ func waitFor(v *period.View, a Account, lost float64, short period.Condition, pr
 }
 
 // withoutBaseline keeps an affected share only if it is too large to be usual, because the agent may have started
-// during an incident.
+// during an incident. Once that is open, it does not grow old.
 func withoutBaseline(c *period.Comparison, share float64) float64 {
-	if share < threshold.HarmCritical.Value() || c.IsOld() {
+	if share < threshold.HarmCritical.Value() || c.IsOld() && c.View.History.Baseline == nil {
 		return 0
 	}
+	c.AsChange()
 	return share
 }
 

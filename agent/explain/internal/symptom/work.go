@@ -208,9 +208,17 @@ func (w *Work) advise() advice.Advice {
 	case w.Spills || w.OnDisk && period.IsWrite(w.Shifts[0].DigestSummary):
 		return advice.ReduceWrites
 	case w.Account == Cost:
-		return advice.CheckPlan
+		return adviseOnCost(w.Comparison, w.Digest, advice.CheckPlan)
 	}
 	return advice.LimitStatement
+}
+
+// adviseOnCost makes the advice to check a plan specific, if the statement may have lost an index.
+func adviseOnCost(c *period.Comparison, digest string, general advice.Advice) advice.Advice {
+	if slices.Contains(general, advice.CheckPlan[0]) && c.DroppedIndex(digest) {
+		return advice.CheckDroppedIndex
+	}
+	return general
 }
 
 // holdsLocks reports whether lock waits are for these statements. Unless a sampled chain tells, they are if the

@@ -45,9 +45,11 @@ var (
 		"one statement varies more than all together")
 	SlowExcess = define("late: minimum increase for each call", 0.001, "s",
 		"smaller changes are network and scheduler noise")
-	AddedLoad = define("late: minimum added waiting sessions", 0.05, "", "less is scheduler noise")
-	WorkLoad  = define("late: minimum CPUs of a statement that became 8x more expensive", 0.02, "", "less has no impact")
-	BusyLoad  = define("late: added waiting sessions from which a smaller factor counts", 0.5, "",
+	AddedLoad   = define("late: minimum added waiting sessions", 0.05, "", "less is scheduler noise")
+	WorkLoad    = define("late: minimum CPUs of a statement that became 8x more expensive", 0.02, "", "less has no impact")
+	RegularRate = define("late: calls per second from which a statement counts at any load, after a schema change", 1, "",
+		"fewer calls may only have had unusual arguments")
+	BusyLoad = define("late: added waiting sessions from which a smaller factor counts", 0.5, "",
 		"a client is then waiting most of the time")
 	BusyFactor  = define("late: that factor", 1.5, "x", "the mean of many calls is stable")
 	StalledRate = define("missing: calls relative to baseline", 0.75, "%",
@@ -119,7 +121,7 @@ var (
 	DoubtRoundTrip = define("not healthy: round trip", 0.3, "s", "more than between continents")
 	FirstVerdict   = define("healthy: minimum history", 60, "s", "findings need a baseline")
 	ServedWithin   = define("healthy without a login: time since the last call", 60, "s", "a pool tests its connections more often")
-	UsualAfter     = define("history after which even a critical wait is usual", 3600, "s",
+	UsualAfter     = define("history after which even a critical wait is usual, unless its incident is open", 3600, "s",
 		"the agent may have started during an incident")
 	StandingSessions = define("deliberate wait: most sessions, and prompt calls", 16, "",
 		"more suggest contention, not an election")

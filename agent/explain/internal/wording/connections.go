@@ -14,6 +14,7 @@ var connectionTitles = map[state.ConnectionResult]string{
 	state.ResultDropped:     "the server closes new connections before their login",
 	state.ResultIdleClosed:  "the server closes idle connections",
 	state.ResultInterrupted: "the server closes connections that are in use",
+	state.ResultClosed:      "the server keeps disconnecting subscribers or replicas",
 	state.ResultUnused:      "clients connect, but leave before they log in",
 }
 
@@ -32,6 +33,8 @@ func FailedConnections(t *Text, s *symptom.Connections) {
 	switch s.Result {
 	case state.ResultTLSFailed:
 		t.say("%s", handshakeReasons[s.EndedBy])
+	case state.ResultClosed:
+		t.fact("it does so when one cannot keep up and exceeds its output buffer limit; a subscriber then loses messages")
 	case state.ResultIdleClosed:
 		t.fact("a client that does not test such a connection loses its next request")
 	}

@@ -106,7 +106,7 @@ func MemberGaps(name string, h *agentpb.HistoryReply, unlinked, all int) (out []
 	case h == nil:
 		return []string{name + ": its agent returned no history"}
 	case w == nil:
-		return []string{name + ": its agent does not report connections; upgrade the agent"}
+		return []string{name + ": its agent did not report its connections"}
 	case w.GetError() != "":
 		out = append(out, fmt.Sprintf("the connections of %s: %s", name, w.GetError()))
 	case unlinked > 0:

@@ -81,6 +81,17 @@ int BPF_PROG(on_unix_close, struct socket *sock)
 	return remove_connection(sock->sk);
 }
 
+/* A thread receives a signal (get_signal in kernel/signal.c). */
+SEC("tp_btf/signal_deliver")
+int BPF_PROG(on_signal, int signal)
+{
+	struct connection *c = killed_connection(signal);
+
+	if (c)
+		read_last_record(c);
+	return 0;
+}
+
 SEC("tp_btf/sched_process_fork")
 int BPF_PROG(on_fork, struct task_struct *parent, struct task_struct *child)
 {

@@ -226,7 +226,7 @@ struct server_traffic {
 	__u32 slot;
 	__u8 used[HISTOGRAMS]; /* the agent reads only these histograms */
 };
-_Static_assert(sizeof(struct server_traffic) == 472, "traffic is shared with Go");
+_Static_assert(sizeof(struct server_traffic) == 480, "traffic is shared with Go");
 
 #define SERVERS 1024
 
@@ -405,8 +405,8 @@ static __always_inline struct server_traffic *traffic_of(__u32 slot)
 	return bpf_map_lookup_elem(&traffic, &place);
 }
 
-/* count_lost_event counts a server's loss, and the resulting audit gap. */
-static __always_inline void count_lost_event(__u32 slot, enum query_loss why, int audited)
+/* count_lost_statement counts a server's loss, the resulting audit gap, and the resulting gap in the stored records. */
+static __always_inline void count_lost_statement(__u32 slot, enum query_loss why, int audited, int notable)
 {
 	struct server_traffic *t = traffic_of(slot);
 
@@ -415,8 +415,11 @@ static __always_inline void count_lost_event(__u32 slot, enum query_loss why, in
 	__sync_fetch_and_add(&t->lost[why], 1);
 	if (audited)
 		__sync_fetch_and_add(&t->lost[LOSS_AUDIT], 1);
+	if (notable)
+		__sync_fetch_and_add(&t->lost[LOSS_NOTABLE], 1);
 }
 
+#define count_lost_event(slot, why, audited) count_lost_statement(slot, why, audited, 0)
 #define count_loss(slot, why) count_lost_event(slot, why, 0)
 
 /*

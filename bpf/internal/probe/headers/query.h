@@ -86,6 +86,7 @@ enum query_loss {
 	LOSS_AUDIT,     /* an audit gap: one of the above, or an unclassified request */
 	LOSS_UNPARSED,  /* the parser could not follow a request */
 	LOSS_REPLIES,   /* the replies to a Redis pipeline may have more errors than were counted */
+	LOSS_NOTABLE,   /* one of the above has cost the record of a slow, failed or audited statement, or of a change */
 	LOSSES,
 };
 

@@ -21,6 +21,14 @@ static __always_inline void fill_record(struct record_event *e, const struct con
 	e->statements = c->statements;
 }
 
+/* count_lost_record counts a record that the agent does not get. Most uncounted ones only carry the counts of a new text. */
+static __always_inline void count_lost_record(const struct connection *c, enum query_loss cause, __u8 operation, __u8 why)
+{
+	int notable = (why & (RECORD_SLOW | RECORD_FAILED | RECORD_AUDITED)) || weight_of(c, operation) != WEIGHT_PLAIN;
+
+	count_lost_statement(c->slot, cause, why & RECORD_AUDITED, notable);
+}
+
 #ifdef QUERY_LEGACY
 #define counted_text(c) ((c)->text)
 
@@ -37,7 +45,7 @@ static __always_inline int emit_record(void *ctx, const struct connection *c, __
 	e.digest = digest;
 	if (!event_output(ctx, &e, sizeof(e)))
 		return 1;
-	count_lost_event(c->slot, LOSS_RECORDS, why & RECORD_AUDITED);
+	count_lost_record(c, LOSS_RECORDS, operation, why);
 	return 0;
 }
 #else
@@ -58,6 +66,16 @@ static __always_inline const struct trace *trace_of(const struct connection *c, 
 	return t && t->text == c->text ? t : NULL;
 }
 
+/* count_over_budget has its own frame, because count_untimed is in the deepest chain of calls. */
+__noinline int count_over_budget(connection_arg of, __u32 operation, __u32 why)
+{
+	struct connection *c = connection_from_arg(of);
+
+	if (c)
+		count_lost_record(c, LOSS_BUDGET, operation, why);
+	return 0;
+}
+
 /* send_record implements emit_record. The record is too large for the stack, so it is built in the ring. */
 __noinline int send_record(connection_arg of, __u64 hash, __u32 operation, __u32 digest, __u32 why)
 {
@@ -76,7 +94,7 @@ __noinline int send_record(connection_arg of, __u64 hash, __u32 operation, __u32
 		bpf_probe_read_kernel(e->trace, TRACE_SIZE, trace->context);
 	}
 	if (!e) {
-		count_lost_event(c->slot, LOSS_RECORDS, why & RECORD_AUDITED);
+		count_lost_record(c, LOSS_RECORDS, operation, why);
 		return 0;
 	}
 	fill_record(e, c, c->key);
@@ -112,7 +130,7 @@ QUERY_FUNCTION int admit_record(__u32 slot, __u32 why, __u32 effect)
 		limit = LIMIT_AUDIT + (why & RECORD_UNCLEAR ? 0 : audit_weight(effect));
 	if (within_limit(slot, limit))
 		return 1;
-	count_lost_event(slot, LOSS_BUDGET, why & RECORD_AUDITED);
+	count_lost_statement(slot, LOSS_BUDGET, why & RECORD_AUDITED, 1);
 	return 0;
 }
 
@@ -123,7 +141,11 @@ static __always_inline int emit_uncounted(void *ctx, struct connection *c, __u64
 	/* Charge the current second, because the request may have ended long ago. */
 	if (charge_budget(c->slot, bpf_ktime_get_ns(), weight_of(c, operation), 1))
 		return emit_record(ctx, c, key, hash, operation, 0, why | RECORD_UNCOUNTED);
-	count_lost_event(c->slot, LOSS_BUDGET, why & RECORD_AUDITED);
+#ifdef QUERY_LEGACY
+	count_lost_record(c, LOSS_BUDGET, operation, why);
+#else
+	count_over_budget(connection_to_arg(c), operation, why);
+#endif
 	return 0;
 }
 

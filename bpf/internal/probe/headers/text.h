@@ -171,7 +171,7 @@ static __always_inline void emit_text_inline(void *ctx, struct connection *c, __
 	weight = weight_of(c, operation);
 	audited = r->audit && (audit_includes(r->audit, operation) || is_unclear(c, operation));
 	if (!charge_budget(c->slot, now, weight, 1 + s->size / TEXT_COST)) {
-		count_lost_event(c->slot, LOSS_BUDGET, audited);
+		count_lost_statement(c->slot, LOSS_BUDGET, audited, weight != WEIGHT_PLAIN);
 		return;
 	}
 	fill_head(&s->head, c, key, EVENT_TEXT);
@@ -184,7 +184,7 @@ static __always_inline void emit_text_inline(void *ctx, struct connection *c, __
 		return;
 	if (!ring_has_space(c, weight, __builtin_offsetof(struct text_event, text) + size) ||
 	    urgent_output(ctx, s, __builtin_offsetof(struct text_event, text) + size))
-		count_lost_event(c->slot, LOSS_TEXTS, audited);
+		count_lost_statement(c->slot, LOSS_TEXTS, audited, weight != WEIGHT_PLAIN);
 }
 
 /* is_document reports whether the request is a BSON command whose values are not hashed. */

@@ -7,6 +7,7 @@
 
 #include "socket.h"
 #include "states.h"
+#include "tls/killed.h"
 #include "tls/late.h"
 
 /* socket_received handles all > 0 received bytes. The call's first buffer had extent bytes at address at. */
@@ -47,6 +48,7 @@ static __always_inline void socket_received(struct connection *c, __u64 at, __u6
 			parses = start_reading(connection_to_arg(c), at, n);
 		} else if (c->reader == READER_IN_PLACE) {
 			c->deferred = DEFERRED_RECORD | (wanted ? DEFERRED_WANTED : 0);
+			note_deferring(c->key);
 			return;
 		} else {
 			parses = admit_received(connection_to_arg(c), at, n);

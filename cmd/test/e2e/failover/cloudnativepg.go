@@ -21,7 +21,7 @@ var cloudNativePG = &database{
 	healthy:      func(s *suite, ctx context.Context) error { _, err := s.primary(ctx); return err },
 	provision:    createVolumes,
 	createLogins: (*suite).createPostgreSQLLogins,
-	password:     "choose one",
+	password:     "own secret",
 	canary:       "--canary orders-rw",
 	writeRate:    10,
 	witness: witness.Target{

@@ -16,7 +16,7 @@ var galera = &database{
 	pods:         labels.Set{"app.kubernetes.io/name": "mariadb-galera"},
 	healthy:      (*suite).galeraHealthy,
 	createLogins: (*suite).createMariaDBLogins,
-	password:     "choose one",
+	password:     "own secret",
 	canary:       "--canary ledger",
 	writeRate:    10,
 	witness: witness.Target{
@@ -42,7 +42,7 @@ func (s *suite) createMariaDBLogins(ctx context.Context) error {
 		return err
 	}
 	_, err = s.mariadb(ctx, script+`
-CREATE USER mooring@localhost IDENTIFIED BY 'choose one';
+CREATE USER mooring@localhost IDENTIFIED BY 'own secret';
 GRANT REPLICA MONITOR ON *.* TO mooring@localhost;
 CREATE USER witness IDENTIFIED BY 'witness';
 GRANT ALL ON shop.* TO witness;`)

@@ -84,7 +84,7 @@ func (s *suite) applyFile(ctx context.Context, name string) error {
 // shipped returns a file of the repository's deploy directory.
 func (s *suite) shipped(name string) (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.Source, "deploy", name))
-	return string(text), err
+	return strings.NewReplacer("choose one", "own secret", "choose-one", "own-secret").Replace(string(text)), err
 }
 
 func (s *suite) patch(ctx context.Context, resource, patch string, flags ...string) error {

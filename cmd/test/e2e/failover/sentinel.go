@@ -18,7 +18,7 @@ var sentinel = &database{
 	pods:         labels.Set{"app.kubernetes.io/name": "redis"},
 	healthy:      (*suite).sentinelHealthy,
 	createLogins: (*suite).createRedisLogins,
-	password:     "choose-one",
+	password:     "own-secret",
 	canary:       "--canary cache-sentinel --canary-sentinel-master cache",
 	writeRate:    20,
 	witness:      witness.Target{Engine: "redis", Address: "cache-sentinel:26379", Database: "cache"},
@@ -39,7 +39,7 @@ func (s *suite) createRedisLogins(ctx context.Context) error {
 		return err
 	}
 	_, canary, _ := strings.Cut(config, "\nuser ")
-	commands := "ACL SETUSER mooring on >choose-one +auth +ping +role +info\nACL SETUSER " + canary
+	commands := "ACL SETUSER mooring on >own-secret +auth +ping +role +info\nACL SETUSER " + canary
 	for i := range members {
 		if _, err := s.exec(ctx, fmt.Sprint("cache-", i), commands, "redis-cli -e"); err != nil {
 			return err

@@ -22,7 +22,7 @@ func (s *suite) zones(ctx context.Context) error {
 	const majority = "chaos run --dry-run --policy orders --zone zone-a" + partition
 	out, err := s.mooring(ctx, majority)
 	s.check("zones: a drill on the majority zone is rejected", err != nil && strings.Contains(out, "TooManyAffected"))
-	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"chaos":{"maxAffected":2}}}`); err != nil {
+	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"chaos":{"maxAffected":2,"allowQuorumLoss":true}}}`); err != nil {
 		return err
 	}
 	if err := eventually(ctx, "the policy to allow a drill on the majority zone", func(ctx context.Context) error {
@@ -31,7 +31,7 @@ func (s *suite) zones(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"chaos":{"maxAffected":null}}}`); err != nil {
+	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"chaos":{"maxAffected":null,"allowQuorumLoss":null}}}`); err != nil {
 		return err
 	}
 	e, err := s.start(ctx, "zones", cloudNativePG, "--zone zone-b"+partition)

@@ -73,6 +73,9 @@ func (s *suite) sizes(ctx context.Context) error {
 
 // reapply recreates a resized replica, first without and then with the policy's setting.
 func (s *suite) reapply(ctx context.Context, resize, replica string, size *resource.Quantity) error {
+	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"resize":{"reapply":false}}}`); err != nil {
+		return err
+	}
 	if err := s.kubectl(ctx, "delete pod -n "+testbed.Namespace+" "+replica); err != nil {
 		return err
 	}

@@ -72,16 +72,3 @@ func (b *Bed) CtlOn(node string, args ...string) (string, error) {
 	args = append([]string{"--socket", b.HostPathOn(node, "/run/mooring/agent.sock")}, args...)
 	return rig.Run(exec.CommandContext(b.T.Context(), b.Bin+"/mooringctl", args...))
 }
-
-// Metrics returns the metrics of the agents and the controllers. It omits those that do not answer.
-func (b *Bed) Metrics() (all string) {
-	for _, p := range b.component("agent") {
-		text, _ := rig.Get(b.T.Context(), "http://"+p.IP()+":9750/metrics")
-		all += text
-	}
-	for _, p := range b.Controllers() {
-		text, _ := rig.Get(b.T.Context(), "http://"+p.IP()+":9752/metrics")
-		all += text
-	}
-	return all
-}

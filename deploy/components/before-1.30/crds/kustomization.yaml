@@ -267,6 +267,7 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/autoscale/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/chaos/properties/maxAffected/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/chaos/properties/maxDuration/x-kubernetes-validations}
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/inspection/properties/expectedSettings/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/probe/properties/database/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/probe/properties/read/properties/period/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/probe/properties/write/properties/period/x-kubernetes-validations}

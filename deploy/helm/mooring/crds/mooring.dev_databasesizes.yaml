@@ -213,6 +213,14 @@ spec:
                   description: PodLimit is a limit that a manual resize gave to a
                     pod.
                   properties:
+                    cache:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: cache is the size that the resize gave the server's
+                        cache, if it changed that.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
                     limit:
                       anyOf:
                       - type: integer

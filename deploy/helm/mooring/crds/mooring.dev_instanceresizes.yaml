@@ -80,6 +80,23 @@ spec:
                   aboveRed allows limits that put a node above the red threshold of its NodePool. Such a resize is otherwise
                   rejected. It has no effect in a NodePool that sets forbidAboveRed.
                 type: boolean
+              acceptRisks:
+                description: |-
+                  acceptRisks lets a decrease start despite these risks. Maintenance: a rollout, a drain or a backup is in progress.
+                  UnknownCache: the server's full cache is not known to fit the new memory limit. Other risks do not apply.
+                items:
+                  description: Risk is a harm that Mooring rejects unless it has evidence
+                    against it, or the user accepts it.
+                  enum:
+                  - UnconfirmedCopy
+                  - BlockedCommits
+                  - Maintenance
+                  - LivenessRestart
+                  - UnknownCache
+                  type: string
+                maxItems: 5
+                type: array
+                x-kubernetes-list-type: set
               approval:
                 description: |-
                   approval selects the instances that wait until their pod is listed in approved: None, Primary (which is
@@ -365,6 +382,10 @@ spec:
                 another
               rule: (has(self.ignoreOperator) && self.ignoreOperator) == (has(oldSelf.ignoreOperator)
                 && oldSelf.ignoreOperator)
+            - message: acceptRisks cannot be changed; delete the resize and create
+                another
+              rule: has(self.acceptRisks) == has(oldSelf.acceptRisks) && (!has(self.acceptRisks)
+                || self.acceptRisks == oldSelf.acceptRisks)
             - message: 'cache: Follow requires resources.memory'
               rule: '!has(self.cache) || self.cache != ''Follow'' || has(self.resources.memory)'
           status:

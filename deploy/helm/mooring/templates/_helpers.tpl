@@ -28,31 +28,23 @@
 {{- end }}
 
 {{/*
-mooring.newDefault takes the context, a value that is true, false or auto, and the agent's flag for it. It is not empty
-if the option is on. With auto, only an installation turns it on. Without a cluster, as in `helm template`, an upgrade
-also looks like an installation.
+mooring.tlsTextOff is the agent's flag that restricts reading inside TLS, or empty. With auto, a release keeps the
+setting of the installed agents, so that an upgrade reveals no text that TLS has hidden.
 */}}
-{{- define "mooring.newDefault" -}}
-{{- $top := index . 0 -}}
-{{- $value := index . 1 -}}
-{{- $flag := index . 2 -}}
-{{- if kindIs "bool" $value -}}
-  {{- if $value }}true{{ end -}}
+{{- define "mooring.tlsTextOff" -}}
+{{- if kindIs "bool" .Values.agent.tlsText -}}
+  {{- if not .Values.agent.tlsText }}--tls-text=false{{ end -}}
 {{- else -}}
-  {{- with lookup "apps/v1" "DaemonSet" $top.Release.Namespace "mooring-agent" -}}
+  {{- with lookup "apps/v1" "DaemonSet" .Release.Namespace "mooring-agent" -}}
+    {{- $args := list -}}
     {{- range .spec.template.spec.containers -}}
-      {{- if has $flag (default list .args) }}true{{ end -}}
+      {{- $args = concat $args (default list .args) -}}
     {{- end -}}
-  {{- else -}}
-    {{- if and $top.Release.IsInstall (lookup "v1" "Namespace" "" "kube-system") }}true{{ end -}}
+    {{- if has "--tls-text=false" $args -}}
+      --tls-text=false
+    {{- else if or (has "--tls-text-by-default=false" $args) (not (has "--tls-text-by-default" $args)) -}}
+      --tls-text-by-default=false
+    {{- end -}}
   {{- end -}}
 {{- end -}}
-{{- end -}}
-
-{{- define "mooring.tlsText" -}}
-{{- include "mooring.newDefault" (list . .Values.agent.tlsText "--tls-text-by-default") -}}
-{{- end -}}
-
-{{- define "mooring.requireVerified" -}}
-{{- include "mooring.newDefault" (list . .Values.requireVerified "--require-verified") -}}
 {{- end -}}

@@ -22,6 +22,8 @@ spec:
       labels:
         app.kubernetes.io/name: mooring-agent
         app.kubernetes.io/part-of: mooring
+        # The ServiceMonitor sends its token only to agents with this label.
+        mooring.dev/metrics-tls: "true"
         {{- with .Values.agent.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -80,6 +82,7 @@ spec:
         - --listen=:9751
         - --tls-dir=/etc/mooring/tls
         - --log-json
+        - --tls-text-by-default
         {{- if .Values.secureMetrics }}
         - --metrics-tls-dir=/etc/mooring/tls
         {{- end }}
@@ -95,11 +98,11 @@ spec:
         {{- with .Values.agent.records }}
         - --records={{ . }}
         {{- end }}
-        {{- if include "mooring.tlsText" . }}
-        - --tls-text-by-default
+        {{- with include "mooring.tlsTextOff" . }}
+        - {{ . }}
         {{- end }}
-        {{- if include "mooring.requireVerified" . }}
-        - --require-verified
+        {{- if eq (toString .Values.requireVerified) "false" }}
+        - --require-verified=false
         {{- end }}
         {{- with .Values.agent.extraArgs }}
         {{- toYaml . | nindent 8 }}

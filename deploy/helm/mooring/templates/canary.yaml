@@ -1,5 +1,4 @@
-{{- /* The key is missing after `helm upgrade --reuse-values` from an older chart. */}}
-{{- if (.Values.canary | default dict).enabled }}
+{{- if .Values.canary.enabled }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

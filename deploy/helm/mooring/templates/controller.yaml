@@ -102,6 +102,8 @@ spec:
         - --log-json
         {{- if .Values.controller.recordUsers }}
         - --record-users=:9757
+        {{- else }}
+        - --record-users=
         {{- end }}
         {{- if .Values.secureMetrics }}
         - --metrics-tls-dir=/etc/mooring/metrics
@@ -131,8 +133,8 @@ spec:
         {{- if include "mooring.before" (list . "1.30") }}
         - --admission=:9756
         {{- end }}
-        {{- if include "mooring.requireVerified" . }}
-        - --require-verified
+        {{- if eq (toString .Values.requireVerified) "false" }}
+        - --require-verified=false
         {{- end }}
         {{- with .Values.controller.extraArgs }}
         {{- toYaml . | nindent 8 }}

@@ -287,6 +287,8 @@ spec:
       || object.metadata.annotations.all(k, !k.startsWith('users.mooring.dev/')
       || request.operation == 'UPDATE' && has(oldObject.metadata.annotations) && k in oldObject.metadata.annotations
       && oldObject.metadata.annotations[k] == object.metadata.annotations[k]
+      || k == 'users.mooring.dev/groups' && has(request.userInfo.groups)
+      && object.metadata.annotations[k] == request.userInfo.username + '\n' + request.userInfo.groups.join('\n')
       || object.metadata.annotations[k] == request.userInfo.username
       && (request.operation == 'CREATE' || k != 'users.mooring.dev/created'))
     message: the annotations users.mooring.dev/* cannot name another user or change the creator; remove them from the request

@@ -78,6 +78,10 @@ rules:
   resources: [mutatingwebhookconfigurations]
   resourceNames: [mooring-users]
   verbs: [get, patch]
+# Whether the requester of a node fault may run experiments in the other namespaces on that node.
+- apiGroups: [authorization.k8s.io]
+  resources: [subjectaccessreviews]
+  verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -8,10 +8,11 @@ const keepCommits = ". Do not end the waiting sessions: their changes could stay
 var (
 	LimitStatement = action("limit-statement", "limit it, or move it to a replica or a quiet time; for a query, $plan "+
 		"for a missing index")
-	CheckPlan   = action("check-plan", "$plan for stale statistics, more data or a dropped index")
-	CreateIndex = action("create-index", "review and run $argument ")
-	SeePlan     = action("see-plan", "see its plans with $queryPlan")
-	CheckGrowth = action("check-growth", "its cost has grown over days: $plan for a scan of data that keeps growing, "+
+	CheckPlan         = action("check-plan", "$plan for stale statistics or more data")
+	CheckDroppedIndex = action("check-dropped-index", "$plan, and restore the dropped index if it needs that")
+	CreateIndex       = action("create-index", "review and run $argument ")
+	SeePlan           = action("see-plan", "see its plans with $queryPlan")
+	CheckGrowth       = action("check-growth", "its cost has grown over days: $plan for a scan of data that keeps growing, "+
 		"then add an index or remove old data")
 	CheckRowsRequested = action("check-rows-requested", "the statement returns more rows than before: check what the "+
 		"application requests")

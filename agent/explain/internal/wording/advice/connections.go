@@ -12,6 +12,8 @@ var (
 		"ends the sessions; $sessions lists the clients")
 	ReadClientErrors = action("read-client-errors", "read the clients' errors, which the server does not see: usually a "+
 		"certificate's name, a TLS setting or a missing password; $sessions lists the clients")
+	CheckOutputBuffer = action("check-output-buffer", "look for \"output buffer limits\" in the server's log; then make "+
+		"that client read faster, send it less, or raise client-output-buffer-limit")
 	ReportUnaccounted = action("report-unaccounted", "statements are missing from all figures: look for a client with "+
 		"another protocol on the server's port, and otherwise report the server and driver to Mooring's maintainers")
 )

@@ -17,7 +17,7 @@ var wireTemplates = map[state.Wire]map[string]string{
 	state.WireRedis: {
 		"retire-connections": retireBefore + "the setting timeout, or raise that", "check-dropped": "check maxclients with INFO clients",
 		"limit-statement": longCommand, "check-plan": longCommand, "check-growth": longCommand,
-		"reduce-writes":      longCommand,
+		"reduce-writes": longCommand, "check-dropped-index": longCommand,
 		"check-unknown-time": "it is unknown where the time goes, but ",
 		"check-sleep":        "the time is spent asleep: check $locks",
 		"find-statement":     "look for a new or more expensive command with INFO commandstats and SLOWLOG GET",

@@ -28,11 +28,11 @@ func Row(t io.Writer, cells ...any) {
 	fmt.Fprintln(t, strings.Join(s, "\t"))
 }
 
-// OneLine collapses whitespace and removes control characters, so that untrusted text cannot break a
+// OneLine collapses whitespace and removes control and format characters, so that untrusted text cannot break a
 // table or control the terminal.
 func OneLine(s string) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
+		if unicode.In(r, unicode.Cc, unicode.Cf) {
 			return -1
 		}
 		return r

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -35,10 +36,18 @@ type Session struct {
 	Pods PodReader
 	// SecurePods is for pods whose metrics require TLS and a token.
 	SecurePods PodReader
+	// Relay is for users who may use neither. ProxyForbidden is set once that is known.
+	Relay          MetricsRelay
+	ProxyForbidden atomic.Bool
 	// Namespace comes from -n or from the kubeconfig context.
 	Namespace string
 	// Config is for commands that need clients of their own.
 	Config *rest.Config
+}
+
+// In returns a session with the same connections for another namespace.
+func (s *Session) In(namespace string) *Session {
+	return &Session{WithWatch: s.WithWatch, Pods: s.Pods, SecurePods: s.SecurePods, Namespace: namespace, Config: s.Config}
 }
 
 // Client holds the global flags and output streams of one invocation, and connects to the cluster.

@@ -54,16 +54,32 @@ func (c *Client) Print(v any, text func() error) error {
 // notInYAML matches the characters that JSON leaves unescaped, but a YAML parser rejects or takes for a line break.
 var notInYAML = regexp.MustCompile(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
 
+// The YAML encoder prints the characters that change the direction of text as they are. A mark before each makes it
+// quote the string, in which an escape can then replace both.
+var (
+	formatCharacter = regexp.MustCompile(`[^\P{Cf}\x{feff}\x{10000}-\x{10ffff}]`)
+	markedCharacter = regexp.MustCompile(`\\x01` + formatCharacter.String())
+)
+
 // marshalYAML is yaml.Marshal for any text. That function parses its JSON as YAML.
 func marshalYAML(v any) ([]byte, error) {
 	text, err := json.Marshal(v)
 	if err != nil {
 		return nil, err
 	}
-	return yaml.JSONToYAML(notInYAML.ReplaceAllFunc(text, func(b []byte) []byte {
-		r, _ := utf8.DecodeRune(b)
-		return fmt.Appendf(nil, `\u%04x`, r)
-	}))
+
+	text = notInYAML.ReplaceAllFunc(text, escapeLast)
+	text, err = yaml.JSONToYAML(formatCharacter.ReplaceAll(text, []byte(`\u0001$0`)))
+	if err != nil {
+		return nil, err
+	}
+	return markedCharacter.ReplaceAllFunc(text, escapeLast), nil
+}
+
+// escapeLast returns the escape for the last character of a text.
+func escapeLast(text []byte) []byte {
+	r, _ := utf8.DecodeLastRune(text)
+	return fmt.Appendf(nil, `\u%04x`, r)
 }
 
 // PrintObject prints o if -o selects a machine-readable format. Otherwise it prints nothing.

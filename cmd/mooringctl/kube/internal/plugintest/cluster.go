@@ -42,6 +42,8 @@ type Cluster struct {
 	Diagnose func(v1alpha1.DiagnosticQuerySpec) query.Reply
 	// Records answers the queries of records, if it is set.
 	Records func(v1alpha1.DiagnosticQuerySpec) query.Records
+	// Relay answers the queries for metrics. Without it, they are forbidden.
+	Relay func(v1alpha1.MetricsSelection) query.Metrics
 }
 
 // NewCluster returns a Cluster that contains the objects. hooks can intercept its requests.
@@ -57,11 +59,19 @@ func NewCluster(t *testing.T, hooks interceptor.Funcs, objects ...client.Object)
 
 // Create also answers a query in place of the controller.
 func (c *Cluster) Create(ctx context.Context, o client.Object, opts ...client.CreateOption) error {
+	q, ok := o.(*v1alpha1.DiagnosticQuery)
+	if ok && q.Spec.Metrics != nil && c.Relay == nil {
+		return Forbidden(v1alpha1.GroupName, "diagnosticqueries", "create")
+	}
+
 	err := c.WithWatch.Create(ctx, o, opts...)
-	if q, ok := o.(*v1alpha1.DiagnosticQuery); ok && err == nil && !query.Answered(q) {
+	if ok && err == nil && !query.Answered(q) {
 		var reply any = c.Diagnose(q.Spec)
 		if q.Spec.Type == v1alpha1.QueryRecords && c.Records != nil {
 			reply = c.Records(q.Spec)
+		}
+		if q.Spec.Metrics != nil {
+			reply = c.Relay(*q.Spec.Metrics)
 		}
 		q.Status.Reply, err = query.Seal(q.Spec.PublicKey, reply)
 	}

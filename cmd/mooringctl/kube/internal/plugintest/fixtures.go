@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mooring-dev/mooring/agent/soak"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/system"
 	"github.com/mooring-dev/mooring/controller/report"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
@@ -93,9 +94,9 @@ func ExperimentWithReport(t *testing.T, name string, p99 float64) []client.Objec
 	r := report.New(x, began.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) report.Memory {
 		m := report.Memory{Begin: began.Add(-time.Hour)}
 		for i := -12; i < 12; i++ {
-			s := report.Measured{Start: began.Add(time.Duration(i) * 10 * time.Second), Step: report.Step{Seconds: 10, Figures: report.Figures{report.Rate: 100, report.P99: 0.01}}}
+			s := soak.Measured{Start: began.Add(time.Duration(i) * 10 * time.Second), Step: soak.Step{Seconds: 10, Figures: soak.Figures{soak.Rate: 100, soak.P99: 0.01}}}
 			if i >= 0 && i < 7 {
-				s.Figures[report.P99] = p99
+				s.Figures[soak.P99] = p99
 			}
 			m.Steps = append(m.Steps, s)
 		}

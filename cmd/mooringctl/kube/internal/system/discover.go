@@ -136,7 +136,7 @@ func scanNode(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *c
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	f, err := ReadMetricsAt(ctx, c, s, agent, "metrics/instances")
+	f, err := ReadMetricsAt(ctx, c, s, agent, "metrics/instances", "mooring_unresolved", "mooring_instance_info")
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"strings"
 
 	dto "github.com/prometheus/client_model/go"
@@ -14,23 +16,27 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugin"
+	"github.com/mooring-dev/mooring/controller/query"
 )
 
 // MaxConcurrentQueries limits how many agents are queried concurrently.
 const MaxConcurrentQueries = 16
 
-// ReadMetrics reads all metrics of an agent or a controller through the API server.
-func ReadMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod) (Metrics, error) {
-	return ReadMetricsAt(ctx, c, s, agent, "metrics")
+// ReadMetrics reads the metrics of an agent or a controller through the API server. The result has at least those whose
+// names have one of the prefixes.
+func ReadMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod, prefixes ...string) (Metrics, error) {
+	return ReadMetricsAt(ctx, c, s, agent, "metrics", prefixes...)
 }
 
-// ReadMetricsAt reads the metrics that an agent serves at path.
-func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod, path string) (Metrics, error) {
+// ReadMetricsAt is ReadMetrics for metrics that an agent also serves at a path of their own.
+func ReadMetricsAt(
+	ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod, path string, prefixes ...string,
+) (Metrics, error) {
 	program, port := "agent", metricsPort
 	if agent.Labels[NameLabel] == ControllerName {
 		program, port = "controller", controllerPort
 	}
-	data, err := readerFor(s, agent).Read(ctx, c.SystemNamespace, agent.Name, port, path)
+	data, err := read(ctx, c, s, agent, port, path, prefixes)
 	switch {
 	case apierrors.IsServiceUnavailable(err), apierrors.IsInternalError(err):
 		return nil, plugin.Failf("%s %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", program, agent.Name, agent.Spec.NodeName, port, err, c.SystemNamespace, agent.Name)
@@ -43,6 +49,33 @@ func ReadMetricsAt(ctx context.Context, c *plugin.Client, s *plugin.Session, age
 		return nil, plugin.Failf("read metrics of %s: %w", agent.Name, err)
 	}
 	return m, nil
+}
+
+// read prefers pods/proxy, which needs no controller. Only administrators have that permission, because it reaches
+// every port of a node.
+func read(ctx context.Context, c *plugin.Client, s *plugin.Session, pod *corev1.Pod, port, path string, prefixes []string) ([]byte, error) {
+	if !s.ProxyForbidden.Load() {
+		data, err := readerFor(s, pod).Read(ctx, c.SystemNamespace, pod.Name, port, path)
+		if !apierrors.IsForbidden(err) {
+			return data, err
+		}
+		s.ProxyForbidden.Store(true)
+	}
+
+	node := pod.Spec.NodeName
+	switch {
+	case port == controllerPort:
+		node = ""
+	case node == "":
+		return nil, errors.New("the pod is not scheduled")
+	}
+
+	data, err := s.Relay.Read(ctx, s, c.SystemNamespace, node, prefixes)
+	if errors.Is(err, query.ErrForbidden) { // the hint of a query names another role
+		return nil, apierrors.NewForbidden(corev1.Resource("pods"), pod.Name,
+			fmt.Errorf(`cannot create resource "diagnosticqueries" in namespace %s`, c.SystemNamespace))
+	}
+	return data, err
 }
 
 // readerFor decides for each pod, because agents differ during a rollout.

@@ -51,7 +51,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 	fs.BoolVar(&apply, "apply", false, "create the policies instead of printing them")
 	fs.BoolVar(&o.AllowChaos, "allow-chaos", false, "allow experiments, within the default safety limits")
 	fs.StringVar((*string)(&o.NUMA), "numa", "", "NUMA placement policy, such as SingleNode; it moves running servers")
-	fs.BoolVar(&tlsText, "tls-text", false, "capture statement text in TLS connections (default: if the operator enables TLS)")
+	fs.BoolVar(&tlsText, "tls-text", false, "capture statement text in TLS connections (default: as the installation does)")
 	fs.StringVar(&o.ProbeSecret, "probe-secret", "", "enable the active probe with the login in this Secret")
 	fs.StringVar(&o.ProbeSocketUser, "probe-socket-user", "", "enable the active probe with this passwordless account")
 	return cmd

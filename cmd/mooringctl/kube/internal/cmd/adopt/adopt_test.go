@@ -36,7 +36,7 @@ func TestAdoptPrintsThenCreatesAndNeverOverwrites(t *testing.T) {
 	require.NoError(t, c.Get(t.Context(), key, &p))
 	require.True(t, p.Spec.Chaos.Allow)
 	require.Equal(t, "login", p.Spec.Probe.SecretRef.Name)
-	require.True(t, p.Spec.Statements.TLSTextOff)
+	require.Equal(t, new(false), p.Spec.Statements.TLSText)
 
 	out, errs, err = c.Run(t.Context(), "adopt", "orders", "--apply", "--numa", "Pack")
 	require.NoError(t, err)

@@ -114,7 +114,8 @@ func run(ctx context.Context, c *plugin.Client) error {
 func adviceOf(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod) ([]*recommendation, error) {
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
-	f, err := system.ReadMetricsAt(ctx, c, s, agent, "metrics/advice")
+	f, err := system.ReadMetricsAt(ctx, c, s, agent, "metrics/advice",
+		"mooring_instance_advised_", "mooring_instance_spare_", "mooring_instance_partner_")
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (f *canaryFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.secret, "canary-secret", "", "Secret with the canary's username and password")
 	fs.Int32Var(&f.port, "canary-port", 0, "port of the Service, if it has several")
 	fs.StringVar(&f.database, "canary-database", "", "database in which the canary writes (default: mooring_canary)")
-	fs.StringVar(&f.tls, "canary-tls", "", "disable, require (any certificate), or verify-ca (ca.crt from the Secret) (default: disable)")
+	fs.StringVar(&f.tls, "canary-tls", "", "disable, prefer (if the server offers TLS), require (any certificate), or verify-ca (ca.crt from the Secret) (default: prefer)")
 	fs.StringVar(&f.sentinelMaster, "canary-sentinel-master", "", "name of the Redis master, if the Service leads to Sentinels")
 	fs.DurationVar(&f.recoveryTimeout, "canary-recovery-timeout", 0, "how long after the fault the canary waits for recovery (default: 5m)")
 	fs.Int32Var(&f.maxWriteRate, "canary-max-write-rate", 0, "most writes per second until the failover ends (default: 1000)")
@@ -113,13 +113,14 @@ func (f *canaryFlags) apply(x *v1alpha1.ChaosExperimentSpec, templatePending boo
 }
 
 var canaryTLSModes = map[string]v1alpha1.ProbeTLSMode{
-	"disable": v1alpha1.ProbeTLSDisable, "require": v1alpha1.ProbeTLSRequire, "verify-ca": v1alpha1.ProbeTLSVerifyCA,
+	"disable": v1alpha1.ProbeTLSDisable, "prefer": v1alpha1.ProbeTLSPrefer,
+	"require": v1alpha1.ProbeTLSRequire, "verify-ca": v1alpha1.ProbeTLSVerifyCA,
 }
 
 func (f *canaryFlags) validate() error {
 	switch {
 	case f.set.Changed("canary-tls") && canaryTLSModes[f.tls] == "":
-		return fmt.Errorf("invalid --canary-tls %q: use disable, require or verify-ca", f.tls)
+		return fmt.Errorf("invalid --canary-tls %q: use disable, prefer, require or verify-ca", f.tls)
 	case f.set.Changed("canary-port") && (f.port < 1 || f.port > 65535):
 		return fmt.Errorf("invalid --canary-port %d: use a port from 1 to 65535", f.port)
 	case f.set.Changed("canary-recovery-timeout") && (f.recoveryTimeout < 10*time.Second || f.recoveryTimeout > time.Hour):

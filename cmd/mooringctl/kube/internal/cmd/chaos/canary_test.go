@@ -77,7 +77,7 @@ func TestCanaryFlags(t *testing.T) {
 	for line, message := range map[string]string{
 		runDrill + "--max-downtime 1s":                     "--max-downtime requires --canary SERVICE",
 		runDrill + "--canary rw":                           "requires --canary-secret",
-		runDrill + "--canary rw --canary-tls yes":          "use disable, require or verify-ca",
+		runDrill + "--canary rw --canary-tls yes":          "use disable, prefer, require or verify-ca",
 		runDrill + "--canary rw --canary-max-write-rate 9": "from 10 to 10000",
 		runDrill + "--max-connect-downtime 1s":             "--max-connect-downtime requires --canary SERVICE",
 		runDrill + "--canary rw --max-lost-commits -1":     "must not be negative",

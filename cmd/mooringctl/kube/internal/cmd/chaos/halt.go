@@ -97,8 +97,8 @@ func protectHalt(ctx context.Context, c *plugin.Client, s *plugin.Session, befor
 				"remove that field from the manifest of the MooringConfig\n", m.Manager)
 		}
 	}
-	// If the switch was already on, the patch changed nothing and the field kept its manager, such as kubectl or an
-	// older plugin. Only server-side apply adds a manager without changing the value.
+	// If the switch was already on, the patch changed nothing and the field kept its manager, such as
+	// kubectl. Only server-side apply adds a manager without changing the value.
 	if !slices.ContainsFunc(haltManagers(now), func(m metav1.ManagedFieldsEntry) bool { return m.Manager != plugin.FieldManager }) {
 		return
 	}

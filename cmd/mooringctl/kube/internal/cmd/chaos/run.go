@@ -33,6 +33,7 @@ type runOptions struct {
 	canary canaryFlags
 
 	allowWiderOutage bool
+	acceptRisks      specflags.Risks
 	startAt          string
 }
 
@@ -73,6 +74,9 @@ func newRunCommand(c *plugin.Client) *cobra.Command {
 		"for the remaining time (default: from the template, otherwise end)")
 	fs.StringVar(&f.startAt, "start-at", "", "time at which the experiment starts, such as 2027-03-06T22:00:00+01:00 (default: now)")
 	fs.BoolVar(&f.allowWiderOutage, "allow-wider-outage", false, "keep the fault active when other members of the database cluster or their nodes fail")
+	fs.Var(&f.acceptRisks, "accept-risk", "run despite these risks: unconfirmed-copy (a failover can lose data), blocked-commits\n"+
+		"(the primary can stop accepting writes), maintenance (a rollout, drain or backup) or\n"+
+		"liveness-restart (a probe restarts a server whose data may not survive)")
 	fs.BoolVar(&f.keepGoing, "continue", false, "keep the fault active until its deadline if the controller is unreachable")
 	fs.BoolVar(&f.dry, "dry-run", false, "check and plan the experiment without injecting the fault, then delete it")
 	fs.BoolVarP(&f.watch, "watch", "w", false, "print progress until the report is ready")
@@ -226,6 +230,7 @@ func (f runOptions) apply(x *v1alpha1.ChaosExperimentSpec) error {
 		x.StartAt = &metav1.Time{Time: at}
 	}
 	x.AllowWiderOutage = x.AllowWiderOutage || f.allowWiderOutage
+	x.AcceptRisks = f.acceptRisks.AddTo(x.AcceptRisks)
 	if f.keepGoing {
 		x.OnControlLoss = v1alpha1.ContinueUntilDeadline
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/specflags"
+	"github.com/mooring-dev/mooring/controller/faults"
 	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
@@ -32,19 +33,23 @@ func TestEveryScenarioOfTheLibraryRuns(t *testing.T) {
 				params[p.Name] = p
 			}
 			args := []string{"chaos", "run", "--template", template.Name, "--policy", "orders", "--name", template.Name}
+			want := template.Experiment("orders")
 			for _, ask := range template.Spec.Ask {
 				require.Contains(t, params, ask)
 				_, _, err := c.Run(t.Context(), args...)
 				require.Equal(t, 2, plugintest.ExitStatus(err))
 				require.ErrorContains(t, err, "requires "+specflags.ExampleOf(params[ask]))
 				args = append(args, "--set", ask+"="+params[ask].Example)
+				if ask == "accept" { // no template has an example of it
+					require.NoError(t, faults.Set(&want.Fault, ask, params[ask].Example))
+				}
 			}
 			out, _, err := c.Run(t.Context(), args...)
 			require.NoError(t, err)
 			require.Contains(t, out, "Emergency steps:\n  1. ")
 			var x v1alpha1.ChaosExperiment
 			require.NoError(t, c.Get(t.Context(), client.ObjectKeyFromObject(template), &x))
-			require.Equal(t, template.Experiment("orders"), x.Spec)
+			require.Equal(t, want, x.Spec)
 		})
 	}
 }
@@ -108,7 +113,7 @@ func TestTemplatesAreListedAndShown(t *testing.T) {
 }
 
 func TestTemplateInTheNamespaceOverridesTheBuiltinOne(t *testing.T) {
-	own := plugintest.Scenarios(t)[0].(*v1alpha1.ChaosTemplate)
+	own := plugintest.Scenarios(t)[2].(*v1alpha1.ChaosTemplate)
 	own.Name, own.Spec.Proves = "primary-frozen", "Our own."
 	run := []string{"chaos", "run", "--template", "primary-frozen", "--policy", "orders"}
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, own)

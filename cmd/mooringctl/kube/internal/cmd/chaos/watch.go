@@ -99,9 +99,7 @@ func awaitReport(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1
 		return nil
 	}
 	fmt.Fprintf(c.Out, "the report is in ConfigMap %s: view it with `%s`, or add `-o html --out %s.html` to save it as HTML\n", x.Status.Report, show, x.Name)
-	there := *s
-	there.Namespace = x.Namespace
-	data, err := readReport(ctx, c, &there, x.Name)
+	data, err := readReport(ctx, c, s.In(x.Namespace), x.Name)
 	var r *report.Report
 	if err == nil {
 		r, err = report.Read(data)

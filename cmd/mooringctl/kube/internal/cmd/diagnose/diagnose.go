@@ -54,7 +54,11 @@ func (r *request) diagnosis(reply *query.Reply) (sections []string) {
 	summary := screen.DatabaseView{Columns: view.Columns, Statements: summedStatements, Wide: !view.Brief}
 	omitted := map[string]bool{}
 	for _, d := range reply.Databases {
-		sections = append(sections, strings.Join(summary.Lines(d), "\n"))
+		lines := summary.Lines(d)
+		if len(d.Shards) == 1 && d.Shards[0].Severity == "" && len(d.Members()) <= maxListedMembers {
+			lines = lines[:slices.Index(lines, "")] // the members' own sections have the rest
+		}
+		sections = append(sections, strings.Join(lines, "\n"))
 		if view.Brief {
 			omitQuietMembers(d, omitted)
 		}

@@ -39,7 +39,7 @@ func NewRecordsCommand(c *plugin.Client) *cobra.Command {
 			"changes, refused logins and the matches of audit rules. Every answer says what was dropped. A table behind\n" +
 			"a view, a procedure or a trigger is not seen.\n\n" +
 			"--trace-id and --execution also show the time in each gateway and shard. -o wide shows each record in full,\n" +
-			"and -o csv and -o json export them. The exit status is 1 if a member could not be searched.",
+			"and -o csv and -o json export them. The exit status is 1 if the answer may lack matching records.",
 		Example: "  " + c.Name + " records -n shop --policy orders --slowest --since 1d\n" +
 			"  " + c.Name + " records -n shop --trace-id 4bf92f3577b34da6a3ce929d0e0e4736\n" +
 			"  " + c.Name + " records -n shop --rule cards --group-by user,table --since 7d -o csv",
@@ -125,8 +125,8 @@ func (r *request) searchRecords(ctx context.Context, limit int) (all *query.Reco
 		if all == nil {
 			all, page.Records = page, nil
 			r.spec.At = cmp.Or(r.spec.At, &metav1.Time{Time: page.To.Truncate(time.Second).Add(time.Second)})
-		} else if len(page.Failures()) > 0 {
-			all.Members, all.MissingNodes = page.Members, page.MissingNodes
+		} else {
+			all.AddFailures(page)
 		}
 		if all.Records, missing = append(all.Records, found...), missing-len(found); !more {
 			return all, nil

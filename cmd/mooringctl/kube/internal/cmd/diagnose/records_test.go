@@ -2,6 +2,7 @@ package diagnose_test
 
 import (
 	"encoding/csv"
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+	"sigs.k8s.io/yaml"
 
 	"github.com/mooring-dev/mooring/agent/agentpb"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugintest"
@@ -62,7 +64,7 @@ func TestRecordsRejectsABadSearchAndFailsForAMissingMember(t *testing.T) {
 	}
 	for flag, message := range map[string]string{
 		"--digest=select 1": "not SQL", "--trace-id=12": "32 hexadecimal", "--tag=route": "NAME=VALUE", "--kind=fast": "one of slow",
-		"--group-by=day": "tag:NAME", "--limit=0": "--limit", "--execution=2027-01-01T00:00:00Z": "its pod",
+		"--group-by=table,table": "only once", "--group-by=day": "tag:NAME", "--limit=0": "--limit", "--execution=2027-01-01T00:00:00Z": "its pod",
 		"--slowest": "orders-1 was not searched: no agent",
 	} {
 		_, _, err := c.Run(t.Context(), "records", flag)
@@ -81,4 +83,39 @@ func TestEachPageOfAnExportHasTheGivenPeriod(t *testing.T) {
 	_, _, err := c.Run(t.Context(), "records", "--limit=9999", "--at=1h", "-o", "csv")
 	require.NoError(t, err)
 	require.Equal(t, []int64{ends[0], ends[0]}, ends)
+}
+
+func TestRecordsFailsForAGapOnAnyPage(t *testing.T) {
+	c := withRecords(t, v1alpha1.MaxRecords+1, "ann")
+	page := c.Records
+	c.Records = func(spec v1alpha1.DiagnosticQuerySpec) query.Records {
+		reply := page(spec)
+		if spec.Records.Before != nil {
+			reply.Members[0].Incomplete = true
+			reply.Members[0].Gaps = []query.Message[*agentpb.RecordGap]{{Value: &agentpb.RecordGap{Reason: agentpb.GapDamaged}}}
+		}
+		return reply
+	}
+	out, _, err := c.Run(t.Context(), "records", "--limit=9999", "-o", "csv")
+	require.ErrorContains(t, err, "may lack matching records of orders-0")
+	require.Contains(t, out, "a file is corrupt")
+}
+
+func TestJSONAndYAMLEscapeWhatControlsATerminal(t *testing.T) {
+	const user = "报表\u009b2J\u202e \x01\u202e\\x01\u200b\ufeff\U000e0041"
+	for _, format := range []string{"json", "yaml"} {
+		out, _, err := withRecords(t, 1, user).Run(t.Context(), "records", "-o", format)
+		require.NoError(t, err)
+		require.NotRegexp(t, `[\x{80}-\x{9f}\p{Cf}]`, out)
+		require.Contains(t, out, "报表")
+
+		text := []byte(out)
+		if format == "yaml" {
+			text, err = yaml.YAMLToJSON(text)
+			require.NoError(t, err)
+		}
+		var reply query.Records
+		require.NoError(t, json.Unmarshal(text, &reply))
+		require.Equal(t, user, reply.Records[0].Record.Value.GetUser(), format)
+	}
 }

@@ -83,6 +83,9 @@ func explainExperiment(name string, x *v1alpha1.ChaosExperimentSpec) (Explanatio
 		}
 	}
 	s.addf("Ends: %s", ends)
+	for _, risk := range x.AcceptRisks {
+		s.addf("Accepted risk: %s", risk)
+	}
 	if !k.Lasts() {
 		s.addf("Timeout: %v", x.Duration.Duration)
 		return s, nil // such a fault cannot be stopped early
@@ -174,7 +177,17 @@ func explainGuard(g *v1alpha1.Guard) string {
 // explainTemplate describes a template as it would run with these flags. A required parameter that is not
 // set gets its example value.
 func explainTemplate(t *v1alpha1.ChaosTemplate, f options) (Explanation, error) {
-	x, err := scenario.Experiment(t, f.policy, f.set, func(chaos.Param) bool { return false })
+	missing := slices.DeleteFunc(slices.Clone(t.Spec.Ask), func(name string) bool {
+		return slices.ContainsFunc(f.set, func(set string) bool { return strings.HasPrefix(set, name+"=") })
+	})
+
+	// A template has no example of an acceptance, because it would then accept the damage for the user.
+	set := f.set
+	if slices.Contains(missing, "accept") {
+		set = append(slices.Clone(set), "accept=damage")
+	}
+
+	x, err := scenario.Experiment(t, f.policy, set, func(chaos.Param) bool { return false })
 	if err != nil {
 		return Explanation{}, err
 	}
@@ -182,9 +195,6 @@ func explainTemplate(t *v1alpha1.ChaosTemplate, f options) (Explanation, error) 
 		x.Duration.Duration = f.duration
 	}
 	s, err := explainExperiment("ChaosTemplate "+t.Name, &x)
-	missing := slices.DeleteFunc(slices.Clone(t.Spec.Ask), func(name string) bool {
-		return slices.ContainsFunc(f.set, func(set string) bool { return strings.HasPrefix(set, name+"=") })
-	})
 	if len(missing) > 0 {
 		s.addf("Required parameters: %s (example values are shown)", strings.Join(missing, ", "))
 	}

@@ -107,7 +107,5 @@ func workflowTemplate(
 	if err := c.SetNamespace(s, placed); err != nil {
 		return nil, err
 	}
-	inNamespace := *s
-	inNamespace.Namespace = placed.Namespace
-	return scenario.GetInstalled(ctx, c, &inNamespace, name)
+	return scenario.GetInstalled(ctx, c, s.In(placed.Namespace), name)
 }

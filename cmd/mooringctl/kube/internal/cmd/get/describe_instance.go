@@ -108,7 +108,8 @@ func readAgentMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 	if err != nil {
 		return nil, err
 	}
-	f, err := system.ReadMetrics(ctx, c, s, agent)
+	f, err := system.ReadMetrics(ctx, c, s, agent, "mooring_snapshot_", "mooring_fault_", "mooring_instance_info",
+		"mooring_instance_cpu", "mooring_instance_memory_", "mooring_instance_numa_local_")
 	if err != nil {
 		return nil, err
 	}

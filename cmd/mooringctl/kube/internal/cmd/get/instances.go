@@ -299,7 +299,7 @@ func printInstances(c *plugin.Client, all []*instance) error {
 	if c.Format != "wide" {
 		head = head[:len(head)-3]
 	}
-	// An older controller reports no health.
+	// The column is omitted until an instance has a verdict.
 	healthAt := slices.Index(head, "READY") + 1
 	hasHealth := slices.ContainsFunc(all, func(in *instance) bool { return in.Health != "" })
 	if hasHealth {

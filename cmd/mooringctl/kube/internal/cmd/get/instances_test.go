@@ -14,6 +14,8 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/kube/internal/system"
+	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // countingAgents reports one server on each node.
@@ -105,6 +107,18 @@ func TestInstancesOnAThousandNodes(t *testing.T) {
 	_, _, err = c.Run(t.Context(), "instances", "-A")
 	require.NoError(t, err)
 	require.LessOrEqual(t, int(readers.reads.Load()), system.MaxConcurrentQueries, "a forbidden query is not repeated for every node")
+
+	c.Relay = func(s v1alpha1.MetricsSelection) query.Metrics {
+		reply := query.Metrics{}
+		for _, node := range s.Nodes {
+			reply[node] = query.MetricsText{Text: "mooring_unresolved 0\n" +
+				`mooring_instance_info{namespace="shop",pod="db-` + node + `",db_system_name="redis"} 1` + "\n"}
+		}
+		return reply
+	}
+	out, _, err = c.Run(t.Context(), "instances", "-A", "-o", "name", "--request-timeout", "10m")
+	require.NoError(t, err)
+	require.Equal(t, 1000, strings.Count(out, "pod/db-"), "the controller relays the metrics")
 }
 
 func TestInstancesFailsWithoutANode(t *testing.T) {

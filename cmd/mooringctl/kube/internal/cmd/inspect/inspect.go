@@ -2,6 +2,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -62,7 +63,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 			if err := c.Print(result, func() error { return printInspection(c, result, o.audit) }); err != nil {
 				return err
 			}
-			return checkScores(result, o.minimum)
+			return cmp.Or(checkScores(result, o.minimum), checkChanges(result))
 		},
 	}
 	cmd.Flags().StringVar(&o.policy, "policy", "", "only the clusters of this DatabasePolicy, or with --audit of this database")
@@ -138,6 +139,16 @@ func checkScores(result *report.Inspection, minimum int) error {
 		return plugin.Failf("no database cluster was inspected: check the namespace")
 	case len(result.MissingNodes) > 0:
 		return plugin.Failf("the result lacks the nodes %q: run `kubectl mooring status` to check their agents", result.MissingNodes)
+	}
+	return nil
+}
+
+// checkChanges fails if a list of changes is incomplete.
+func checkChanges(result *report.Inspection) error {
+	for _, x := range result.Clusters {
+		if x.Audit != nil && x.Audit.ChangesLost {
+			return plugin.Failf("the changes of %s are incomplete: an agent's file was corrupt, or had too many", display.OneLine(x.Title()))
+		}
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func nodeCapabilities(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 	}
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
-	metrics, err := system.ReadMetrics(ctx, c, s, agent)
+	metrics, err := system.ReadMetrics(ctx, c, s, agent, "mooring_capability")
 	if err != nil {
 		return "unknown: " + display.OneLine(err.Error())
 	}

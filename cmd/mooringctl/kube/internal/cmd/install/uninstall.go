@@ -15,7 +15,8 @@ const uninstallHelp = `Restore the nodes, then remove Mooring from the cluster. 
 and runs a cleanup pod on each node. That pod reverts CPU and memory pinning and deletes the agent's state. Resized
 databases keep their size. If the command is interrupted, run it again.
 
-The CRDs, your custom resources, the reports and the namespace remain unless you specify --purge.`
+The history and the records on the nodes, the CRDs, your custom resources, the reports and the namespace remain unless
+you specify --purge.`
 
 // NewUninstallCommand returns the uninstall command.
 func NewUninstallCommand(c *plugin.Client, version string) *cobra.Command {
@@ -31,7 +32,8 @@ func NewUninstallCommand(c *plugin.Client, version string) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&r.Purge, "purge", false, "also delete the CRDs, all Mooring custom resources and reports, and the namespace")
+	flags.BoolVar(&r.Purge, "purge", false,
+		"also delete the history and the records, the CRDs, all Mooring custom resources and reports, and the namespace")
 	flags.BoolVar(&r.SkipNodeCleanup, "skip-node-cleanup", false, "do not restore the nodes")
 	flags.StringVar(&r.Registry, "registry", "", "`REGISTRY` of the cleanup image (default: use the installed agent image)")
 	flags.StringVar(&r.Tag, "tag", "", "`TAG` of the cleanup image (default with --registry: the version of this program)")

@@ -27,6 +27,8 @@ type options struct {
 	instanceTimeout, timeout, soak                           time.Duration
 	watch, dry, cache, aboveRed, ignoreOperator              bool
 	ignoreWindows                                            bool
+
+	acceptRisks specflags.Risks
 }
 
 // NewCommand returns the resize command.
@@ -65,6 +67,8 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 	fs.BoolVar(&f.cache, "cache", false, "resize the database cache in proportion to the memory limit; except for TiKV, this requires a login (the policy's spec.probe)")
 	fs.BoolVar(&f.aboveRed, "above-red", false, "allow the resize even if it takes a node above its NodePool's red threshold, unless the NodePool forbids that")
 	fs.BoolVar(&f.ignoreOperator, "ignore-operator", false, "resize even if the pods' operator is known to delete resized pods; only for an operator that is configured not to")
+	fs.Var(&f.acceptRisks, "accept-risk", "decrease despite these risks: maintenance (a rollout, drain or backup) or\n"+
+		"unknown-cache (the server's full cache is not known to fit)")
 	fs.BoolVar(&f.ignoreWindows, "ignore-windows", false, "resize outside the policy's change windows, in an emergency")
 	fs.DurationVar(&f.soak, "soak", 0, "how long to monitor each instance at its new size before resizing the next; requires --guard")
 	fs.StringArrayVar(&f.guards, "guard", nil, "threshold that rolls back all instances during --soak, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; can be repeated")
@@ -155,6 +159,7 @@ func (f options) resize(fs *pflag.FlagSet) (*v1alpha1.InstanceResize, error) {
 		Timeout:   v1alpha1.DurationOf(f.instanceTimeout),
 		DryRun:    f.dry,
 	}
+	r.Spec.AcceptRisks = f.acceptRisks
 	var err error
 	if r.Spec.Soak, err = specflags.ParseSoak(f.soak, f.guards); err != nil {
 		return nil, err

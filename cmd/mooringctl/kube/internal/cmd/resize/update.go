@@ -139,9 +139,7 @@ func awaitAck(ctx context.Context, c *plugin.Client, s *plugin.Session, r *v1alp
 	return nil
 }
 
-// observed reports whether the controller has observed the current spec. Older controllers set
-// observedGeneration only in the condition.
+// observed reports whether the controller has observed the current spec.
 func observed(r *v1alpha1.InstanceResize) bool {
-	x := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ResizeComplete)
-	return r.Status.ObservedGeneration >= r.Generation || x != nil && x.ObservedGeneration >= r.Generation
+	return r.Status.ObservedGeneration >= r.Generation
 }

@@ -103,7 +103,8 @@ func checkAgent(ctx context.Context, c *plugin.Client, s *plugin.Session, p *cor
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	h.Agent = agentStateOf(p)
-	f, err := system.ReadMetrics(ctx, c, s, p)
+	f, err := system.ReadMetrics(ctx, c, s, p, "mooring_build_info", "db_probe_mode", "mooring_capability", "mooring_snapshot_",
+		"mooring_journal_damaged", "mooring_fault_stuck", "mooring_collector_success")
 	if err != nil {
 		return err
 	}
@@ -139,7 +140,7 @@ func problems(f system.Metrics) []string {
 		}
 	}
 	for _, m := range f["mooring_collector_success"].GetMetric() {
-		// The capabilities show why the probe is off. Older agents report --probe=off as a failure.
+		// The capabilities show why the probe is off.
 		probeOff := system.Label(m, "collector") == "statements" && f.FirstLabel("db_probe_mode", "mode") == "off"
 		if m.GetGauge().GetValue() == 0 && !probeOff {
 			all = append(all, fmt.Sprintf("collector %s failed in its last run", system.Label(m, "collector")))

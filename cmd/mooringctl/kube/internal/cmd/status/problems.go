@@ -106,7 +106,8 @@ func readMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, pod *
 	}
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
-	f, err := system.ReadMetrics(ctx, c, s, pod)
+	f, err := system.ReadMetrics(ctx, c, s, pod, "mooring_certificate_", "mooring_controller_certificate_", "mooring_controller_agents",
+		"mooring_controller_crd_outdated", "mooring_controller_users_recorded")
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("pod %s did not respond: check that the API server can reach its metrics port", pod.Name)
 	}
@@ -143,7 +144,7 @@ func (o *Overview) checkConnections(f system.Metrics) {
 func (o *Overview) checkCRDs(c *plugin.Client, f system.Metrics) {
 	series := f["mooring_controller_crd_outdated"].GetMetric()
 	if len(series) == 0 {
-		o.notChecked("the CRDs", errors.New("the controller is older than this CLI, or has no permission to get them"))
+		o.notChecked("the CRDs", errors.New("the controller has no permission to get them"))
 	}
 	var outdated []string
 	for _, m := range series {
@@ -161,7 +162,9 @@ func (o *Overview) checkCRDs(c *plugin.Client, f system.Metrics) {
 func (o *Overview) checkUsers(c *plugin.Client, f system.Metrics) {
 	recorded, checked := f.Value("mooring_controller_users_recorded")
 	enabled := slices.ContainsFunc(o.Controller.leader.Spec.Containers, func(c corev1.Container) bool {
-		return strings.Contains(strings.Join(c.Args, " "), "--record-users")
+		return slices.ContainsFunc(c.Args, func(arg string) bool {
+			return strings.HasPrefix(arg, "--record-users") && arg != "--record-users="
+		})
 	})
 	needed := slices.ContainsFunc(o.Policies, func(x client.Object) bool {
 		s := &x.(*v1alpha1.DatabasePolicy).Spec
@@ -172,7 +175,7 @@ func (o *Overview) checkUsers(c *plugin.Client, f system.Metrics) {
 		o.problem("users are not recorded, because the API server does not call the webhook mooring-users: check its " +
 			"MutatingWebhookConfiguration, and allow connections from the API server to port 9757 of the controller pods")
 	case !checked && enabled:
-		o.notChecked("whether users are recorded", errors.New("the controller has just started or is older than this CLI"))
+		o.notChecked("whether users are recorded", errors.New("the controller has just started"))
 	case !checked && needed:
 		o.problem("users are not recorded, so no approval satisfies fourEyes: run `%s install --record-users`", c.Name)
 	}

@@ -1,0 +1,96 @@
+package trend
+
+import (
+	"bytes"
+	"encoding/gob"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// onsetLength is how much of a problem a baseline keeps. It shows which statements were new, and what changed.
+const onsetLength = time.Minute
+
+// Baseline has the steps with which an instance is compared when its own recent steps are not what is usual: during an
+// incident, and after a switchover. It has no names and no statement texts. It is immutable.
+type Baseline struct {
+	// Onset is when the usual steps end.
+	Onset time.Time
+	// Digest is the statement that the incident delays the most, or "".
+	Digest string
+	// Inherited is true if the steps are those of the previous primary.
+	Inherited bool
+
+	steps []*packedStep
+}
+
+// NewBaseline keeps the steps before a problem, and its first ones.
+func NewBaseline(points []Summary, onset time.Time) *Baseline {
+	b := &Baseline{Onset: onset}
+	var k packer
+	for _, s := range points {
+		if s.Start.Sub(onset) >= onsetLength {
+			break
+		}
+		s.Sessions = SessionSummary{Advisory: s.Sessions.Advisory}
+		s.NamedLoad = nil
+		s.Judgment = Judgment{}
+		b.steps = append(b.steps, k.pack(s))
+	}
+	return b
+}
+
+// WithDigest returns a copy with another Digest.
+func (b Baseline) WithDigest(id string) *Baseline {
+	b.Digest = id
+	return &b
+}
+
+// Steps returns the steps in chronological order.
+func (b *Baseline) Steps() []Summary { return appendUnpacked(nil, b.steps...) }
+
+// Bequest returns the baseline for the successor of a primary that has served until the given time.
+func (h *History) Bequest(until time.Time) *Baseline {
+	steps := h.Points
+	usualUntil := until
+	var digest string
+	if kept := h.Baseline; kept != nil && kept.Onset.Before(until) {
+		steps = kept.Steps()
+		usualUntil = kept.Onset
+		digest = kept.Digest
+	}
+
+	steps = slices.DeleteFunc(slices.Clone(steps), func(s Summary) bool { return s.End().After(usualUntil) })
+	b := NewBaseline(steps, until)
+	b.Digest = digest
+	b.Inherited = true
+	return b
+}
+
+// storedBaseline is stored and sent by its field names.
+type storedBaseline struct {
+	Onset     time.Time
+	Digest    string
+	Inherited bool
+	Steps     []Summary
+}
+
+// Encode returns the baseline for a file, or for another agent.
+func (b *Baseline) Encode() ([]byte, error) {
+	var data bytes.Buffer
+	err := gob.NewEncoder(&data).Encode(storedBaseline{b.Onset, b.Digest, b.Inherited, b.Steps()})
+	return data.Bytes(), err
+}
+
+// DecodeBaseline is the inverse of Baseline.Encode.
+func DecodeBaseline(data []byte) (*Baseline, error) {
+	var stored storedBaseline
+	if err := gob.NewDecoder(bytes.NewReader(data)).Decode(&stored); err != nil {
+		return nil, fmt.Errorf("decode a baseline: %w", err)
+	}
+
+	b := NewBaseline(stored.Steps, stored.Onset)
+	b.Digest = stored.Digest
+	b.Inherited = stored.Inherited
+	return b, nil
+}
