@@ -31,11 +31,11 @@ BUILD    = $(LESS_GC) go build -ldflags '$(LDFLAGS)' -o bin/
 # Programs for an arm64 guest go to bin/arm64.
 GUEST_BIN   = bin$(if $(filter-out amd64,$(ARCH)),/$(ARCH))
 GUEST_BUILD = $(LESS_GC) GOARCH=$(ARCH) go build -ldflags '$(LDFLAGS)' -o $(GUEST_BIN)/
-SETUP    = cmd/test/vmtest/setup.sh
+SETUP    = cmd/test/setup.sh
 PHASE    = cmd/test/phase.sh
 CACHE    = $(or $(MOORING_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/mooring)
-KERNEL_TESTS = cmd/test/vmtest/kernel-tests.sh
-KERNEL_CHECK = cmd/test/vmtest/check-kernel.sh
+KERNEL_TESTS = cmd/test/vm/vmtest/kernel-tests.sh
+KERNEL_CHECK = cmd/test/vm/vmtest/check-kernel.sh
 export ARCH CACHE FLAKY KERNEL PART TAGS TESTCACHE VMS
 # With these two sets of build tags, vet and staticcheck see every file. cmd/layout_test.go checks that.
 LINT_TAGS = kernel,boots,cores,engines,servers,browser,promtool,kube,systemd,vmhost,release,containerd,drivers,patroni,scenario kernelv1
@@ -93,15 +93,15 @@ vm: LDFLAGS = -s -w
 vm: need-root
 	@$(SETUP) vm $(ARCH)
 	@test -d '$(KERNEL)' || $(SETUP) kernel $(KERNEL) $(ARCH)
-	@$(BUILD) ./cmd/test/vmtest ./cmd/test/testcache
-	@test $(ARCH) = amd64 || $(GUEST_BUILD) ./cmd/test/vmtest
+	@$(BUILD) ./cmd/test/vm/vmtest ./cmd/test/vm/testcache
+	@test $(ARCH) = amd64 || $(GUEST_BUILD) ./cmd/test/vm/vmtest
 
 cli: LDFLAGS = -s -w
 cli:
 	@$(BUILD) ./cmd/mooringctl
 
 programs-%:
-	@$(GUEST_BUILD) ./cmd/mooring-agent ./cmd/mooringctl ./cmd/test/$*
+	@$(GUEST_BUILD) ./cmd/mooring-agent ./cmd/mooringctl ./cmd/test/$(if $(filter accuracy isolation,$*),bench,vm)/$*
 
 run: build ## run the agent on this machine and show the statement latency of its databases
 	@cmd/run.sh
@@ -161,7 +161,7 @@ monitoring-test: ## recording rules and alerts, with promtool and Alertmanager
 
 report-test: ## reports and the web UI in a real browser
 	@$(SETUP) browser
-	go test -tags $(TAGS),browser -count 1 -run 'InABrowser$$' ./controller/internal/web ./controller/page ./controller/report
+	go test -tags $(TAGS),browser -count 1 -run 'InABrowser$$' ./controller/web/server ./controller/web/page ./controller/report
 
 engines-test: vm ## real MySQL, MongoDB and Patroni on this machine; needs micromamba
 	@$(SETUP) engines
@@ -200,7 +200,7 @@ scenarios: testbed ## the scenarios on the host test bed (RUN=REGEXP selects som
 	$(SCENARIO_TEST) -v -parallel 100 -run '$(RUN)' -skip '^Test(Bench|Distributed|Plans|Records$$)|$(MEASUREMENTS)'
 
 # With the tag "scenario", the agent captures the inputs of its decisions. By default, all recordings are replaced.
-RECORDED = $(shell ls agent/testdata/recordings | cut -d- -f1 | paste -sd'|')
+RECORDED = $(shell ls agent/daemon/testdata/recordings | cut -d- -f1 | paste -sd'|')
 CAPTURES = $(CURDIR)/bin/captures
 
 recordings: testbed ## record the scenarios that "make unit" replays (RUN=REGEXP selects some); needs micromamba
@@ -211,12 +211,12 @@ recordings: testbed ## record the scenarios that "make unit" replays (RUN=REGEXP
 	cp -a bin/mooring-controller bin/mooringctl bin/kubectl-mooring bin/capturing/
 	MOORING_TEST_BIN=$(CURDIR)/bin/capturing MOORING_TEST_CAPTURES=$(CAPTURES) \
 	  $(SCENARIO_TEST) -v -parallel 100 -run '$(or $(RUN),^Test($(RECORDED))$$)' -skip '^TestBench'; \
-	  live=$$?; go test -count 1 -timeout 30m ./agent -run '^TestReplay$$' -captures $(CAPTURES) && exit $$live
+	  live=$$?; go test -count 1 -timeout 30m ./agent/daemon -run '^TestReplay$$' -captures $(CAPTURES) && exit $$live
 
 inspection-test: need-root ## each rule of an audit on real servers; needs micromamba
 	@$(SETUP) engines
 	@$(SETUP) tidb
-	go test -tags $(TAGS),servers -count 1 -timeout 1h -v -run '^Test$(or $(RUN),On)' ./agent/internal/inspection
+	go test -tags $(TAGS),servers -count 1 -timeout 1h -v -run '^Test$(or $(RUN),On)' ./agent/advisor/inspection
 
 plans-test: testbed ## execution plans, from a dropped index to the advice on each engine (RUN=OnTiDB selects TiDB); needs micromamba
 	@$(SETUP) drivers
@@ -224,7 +224,7 @@ plans-test: testbed ## execution plans, from a dropped index to the advice on ea
 	@$(SETUP) browser
 	@$(if $(RUN),$(SETUP) tidb)
 	$(SCENARIO_TEST) -v -run '^TestPlans$(RUN)$$'
-	$(if $(RUN),,go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^Test(DriversWithPlans|PlansDoNoHarm)$$' ./cmd/test/drivertest)
+	$(if $(RUN),,go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^Test(DriversWithPlans|PlansDoNoHarm)$$' ./cmd/test/drivers)
 
 records-test: testbed ## records against the slow logs and pgAudit, and a trace through PgBouncer in a browser; needs micromamba
 	@$(SETUP) gateways
@@ -243,13 +243,13 @@ distributed-test: testbed ## the scenarios with TiDB, Vitess, Redis Cluster, sha
 scheduler-test: ## the scheduler extender with a real kube-scheduler
 	@$(SETUP) kube
 	$(BUILD) ./cmd/mooring-controller
-	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/test/scale
+	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/test/bench/scale
 
 runtime-test: ## pins on containerd 1.7 with NRI while containers start and stop
 	@$(SETUP) containerd
 	$(BUILD) ./cmd/test/e2e/pause
 	PATH="$(CACHE)/containerd/usr/bin:$(CACHE)/control/usr/sbin:$(CURDIR)/bin:$$PATH" \
-	  go test -tags $(TAGS),containerd -count 1 -timeout 20m -run '^TestPinningOnContainerd17$$' ./cmd/test/e2e/testbed
+	  go test -tags $(TAGS),containerd -count 1 -timeout 20m -run '^TestPinningOnContainerd17$$' ./cmd/test/e2e/cluster
 
 e2e: vm build ## Mooring on a real one-node Kubernetes cluster (PROFILE=current, middle, legacy or docker; E2EFLAGS="-acts NAME,NAME")
 	@$(SETUP) profile $(PROFILE)
@@ -293,7 +293,7 @@ test-release: ## run the suites of the release check that have no valid result; 
 	@$(RUN_SUITES) -run $(SUITES)
 
 vmtest-test: vm ## the runner of the virtual machine, with real guests
-	go test -tags $(TAGS),vmhost -count 1 -timeout 30m ./cmd/test/vmtest
+	go test -tags $(TAGS),vmhost -count 1 -timeout 30m ./cmd/test/vm/vmtest
 
 go-install-test: ## go install of the programs from a Git URL
 	go test -tags $(TAGS),release -count 1 -timeout 30m -run '^TestGoInstall' ./cmd/internal/dist
@@ -305,7 +305,7 @@ RESIZE_SCENARIOS = ResizesBesideOtherWriters|GrowthAfterANodeLoss|SizesOutlastPo
 
 newest-api-test: export MOORING_TEST_APISERVER = $(CURDIR)/bin/kube-apiserver
 newest-api-test: testbed ## installation and resizes on the API server of the client libraries' release, which it compiles
-	$(LESS_GC) cmd/test/vmtest/newest-apiserver.sh $(MOORING_TEST_APISERVER)
+	$(LESS_GC) cmd/test/vm/vmtest/newest-apiserver.sh $(MOORING_TEST_APISERVER)
 	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^TestRealAPIServer$$' ./cmd/mooringctl/install
 	$(SCENARIO_TEST) -v -parallel 100 -run '^Test($(RESIZE_SCENARIOS))$$'
 
@@ -329,10 +329,10 @@ test-crash-v1: vm programs-crash ## the file, disk and freeze rounds of the cras
 # The test pins a pod with 1.24 CPUs, so each NUMA node needs two.
 systemd-test: vm ## resizes, pins and faults across systemd reloads, with runc and crun on cgroup v2 and v1
 	@$(SETUP) node bookworm
-	go test -tags $(TAGS),systemd -count 1 -timeout 30m -exec "$(CURDIR)/bin/vmtest -systemd bookworm" ./agent/service
+	go test -tags $(TAGS),systemd -count 1 -timeout 30m -exec "$(CURDIR)/bin/vmtest -systemd bookworm" ./agent/system/systemd
 	for version in 2 1; do \
 	  go test -tags $(TAGS),systemd -count 1 -timeout 60m -run '^TestPodsUnderSystemd$$' \
-	    -exec "$(CURDIR)/bin/vmtest -systemd bookworm -cpus 4 -timeout 60m -cgroup $$version" ./agent || exit; \
+	    -exec "$(CURDIR)/bin/vmtest -systemd bookworm -cpus 4 -timeout 60m -cgroup $$version" ./agent/daemon || exit; \
 	done
 
 hosts-test: vm programs-hosts ## the main jobs under the shipped systemd unit, and with only the system calls and BPF programs of Linux 4.19
@@ -352,34 +352,34 @@ soak: vm programs-soak ## random resizes, agent kills and faults (SOAKFLAGS="--r
 
 servers-test: vm ## the statement probe on servers of three Debian releases and two written in Go; full-size bad input
 	@$(SETUP) servers
-	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel,servers -count 1 -timeout 20m -run '^TestStatementsOf(Releases|AServerInGo|FerretDB)$$' ./bpf/internal/probe
-	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel -count 1 -p 1 -timeout 20m -run '^Test(HostileClients|AFloodOfDistinctTexts)$$' ./bpf/internal/probe ./agent
+	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel,servers -count 1 -timeout 20m -run '^TestStatementsOf(Releases|AServerInGo|FerretDB)$$' ./bpf/probe
+	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel -count 1 -p 1 -timeout 20m -run '^Test(HostileClients|AFloodOfDistinctTexts)$$' ./bpf/probe ./agent/daemon
 
 drivers-test: build ## digests of statements as Python, Node.js and Java drivers send them, with and without TLS; needs micromamba
 	@$(SETUP) drivers
-	go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^TestDrivers$$' ./cmd/test/drivertest
+	go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^TestDrivers$$' ./cmd/test/drivers
 
 tidb-test: vm build ## counts of four clients against those of TiDB, with and without TLS, and statement faults on it; needs micromamba
 	@$(SETUP) drivers
 	@$(SETUP) tidb
-	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel,drivers -count 1 -run '^TestHeldRequestsOfTiDB$$' ./bpf/internal/probe
-	go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^TestDriversOnTiDB$$' ./cmd/test/drivertest
+	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel,drivers -count 1 -run '^TestHeldRequestsOfTiDB$$' ./bpf/probe
+	go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^TestDriversOnTiDB$$' ./cmd/test/drivers
 	cp $(CACHE)/servers/tidb/bin/tidb-server bin/
 	MOORING_TEST_TIDB=$(CURDIR)/bin/tidb-server VMTEST_KERNEL=$(KERNEL) \
-	  go test -tags $(TAGS),drivers -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestStatementFaultsOnTiDB$$' ./cmd/test/drivertest
+	  go test -tags $(TAGS),drivers -count 1 -timeout 20m -exec $(CURDIR)/bin/vmtest -run '^TestStatementFaultsOnTiDB$$' ./cmd/test/drivers
 
 diagnosis-test: vm build ## the wait class and the finding for a throttled disk, with the fentry probe
 	VMTEST_KERNEL=$(KERNEL) VMTEST_TIMEOUT=20m \
-	  go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -exec $(CURDIR)/bin/vmtest -run '^TestDiagnosisInVM$$' ./cmd/test/drivertest
+	  go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -exec $(CURDIR)/bin/vmtest -run '^TestDiagnosisInVM$$' ./cmd/test/drivers
 
 gateways-test: build ## real PgBouncer, Pgpool-II, sharded MongoDB and openGauss's connector; needs micromamba
 	@$(SETUP) gateways
-	go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -run '^TestGateways$$' ./cmd/test/drivertest
+	go test -tags $(TAGS),drivers -count 1 -timeout 20m -v -run '^TestGateways$$' ./cmd/test/drivers
 
 monitoring: vm build ## every dashboard panel against a real Prometheus and an agent under load
 	@$(SETUP) control
-	$(BUILD) ./cmd/test/monitorcheck
-	bin/monitorcheck
+	$(BUILD) ./cmd/test/monitoring
+	bin/monitoring
 
 FUZZTIME = 10s
 
@@ -391,33 +391,33 @@ fuzz: ## fuzz every parser (FUZZTIME=1m); needs root, because one runs in the ke
 ##@ Benchmarks
 
 bench: vm build ## overhead and accuracy of the statement probe on this machine
-	$(BUILD) ./cmd/test/bench
-	bin/bench
+	$(BUILD) ./cmd/test/bench/probe
+	bin/probe
 
 bench-hooks: vm build ## the hooks' share of the CPU of PostgreSQL and Redis, against the floor; needs perf (BENCHFLAGS="-seconds 1" is quick)
-	$(BUILD) ./cmd/test/bench
-	bin/bench -only hooks $(BENCHFLAGS)
+	$(BUILD) ./cmd/test/bench/probe
+	bin/probe -only hooks $(BENCHFLAGS)
 
 BASELINE = bin/mooring-agent-$(RELEASED)
 
 bench-instructions: vm ## instructions that the probe and the servers' own statistics add to a point select (KERNEL=6.12)
 	go test -tags $(TAGS),kernel -timeout 30m -run '^$$' -bench '^BenchmarkInstructions$$' -benchtime 1x \
-	  -exec "$(CURDIR)/bin/vmtest -icount -cpus 1 -hang 5m -timeout 30m -kernel $(KERNEL)" ./bpf/internal/probe
+	  -exec "$(CURDIR)/bin/vmtest -icount -cpus 1 -hang 5m -timeout 30m -kernel $(KERNEL)" ./bpf/probe
 
 bench-tls: vm ## the probe's cost per statement without TLS, inside TLS, and with uprobes
 	@$(SETUP) engines
-	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel,engines -run '^$$' -bench '^BenchmarkTLS$$' -benchtime 10x ./bpf/internal/probe
+	MOORING_TEST_MODES=tracepoint go test -tags $(TAGS),kernel,engines -run '^$$' -bench '^BenchmarkTLS$$' -benchtime 10x ./bpf/probe
 
 bench-cost: vm build $(BASELINE) ## BPF time per statement against the last release; memory (BENCHFLAGS="-pairs 2 -seconds 1" is quick)
-	$(BUILD) ./cmd/test/bench
-	bin/bench -only cost,growth -baseline $(BASELINE) $(BENCHFLAGS)
+	$(BUILD) ./cmd/test/bench/probe
+	bin/probe -only cost,growth -baseline $(BASELINE) $(BENCHFLAGS)
 
 bin/mooring-agent-$(RELEASED):
 	src=$$(mktemp -d) && trap 'rm -rf "$$src"' EXIT && git archive -o "$$src/src.tar" $(RELEASED_COMMIT) && tar -xf "$$src/src.tar" -C "$$src" && \
 	  go build -C "$$src" -o $(CURDIR)/$@ ./cmd/mooring-agent
 
 bench-autoscale: ## autoscaling against VPA on generated traces or TRACES=DIR; then, as root, on real PostgreSQL
-	@go run -C agent/internal/sizing/vpabench . -traces '$(abspath $(TRACES))'
+	@go run -C cmd/test/bench/autoscale/vpa . -traces '$(abspath $(TRACES))'
 	@$(MAKE) --no-print-directory testbed >&2
 	@MOORING_TEST_CHART='$(abspath $(CHART))' $(SCENARIO_TEST) -v -run '^TestBenchRecovery$$/$(RUN)'
 
@@ -429,18 +429,18 @@ bench-diagnosis: testbed ## how often the first finding names the cause, with an
 bench-plans: vm build ## plans and index advice for pgbench, sysbench, Django and the TPC-H queries; needs micromamba
 	@$(SETUP) drivers
 	@$(SETUP) hypopg
-	go test -tags $(TAGS),drivers -count 1 -timeout 30m -v -run '^TestBenchPlans$$' ./cmd/test/drivertest
+	go test -tags $(TAGS),drivers -count 1 -timeout 30m -v -run '^TestBenchPlans$$' ./cmd/test/drivers
 
 bench-pin: vm ## the estimated and the real duration of a NUMA migration, with 10 and 150 backends
 	go test -tags $(TAGS),kernel -timeout 30m -run '^$$' -bench '^BenchmarkEstimate$$' -benchtime 1x \
-	  -exec "$(CURDIR)/bin/vmtest -icount -hang 5m -timeout 30m -kernel $(KERNEL)" ./agent/internal/placement
+	  -exec "$(CURDIR)/bin/vmtest -icount -hang 5m -timeout 30m -kernel $(KERNEL)" ./agent/resources/placement
 
 bench-history: ## size, CPU, heap and read time of the stored history, with 100 instances and 14 generated days
-	@go test -run '^$$' -bench '^BenchmarkHistory$$' -benchtime 1x ./agent/internal/history
+	@go test -run '^$$' -bench '^BenchmarkHistory$$' -benchtime 1x ./agent/storage/history
 
 bench-node: testbed ## the agent beside 10 and 100 real servers, and against exporters (RUN=10, 100 or exporters)
 	@$(SETUP) exporters
-	go test -c -o bin/fill-history ./agent/internal/history
+	go test -c -o bin/fill-history ./agent/storage/history
 	$(SCENARIO_TEST) -v -run '^TestBenchNode$$/^$(or $(RUN),.*)$$'
 
 bench-node-release: testbed bin/mooring-agent-$(RELEASED) ## CPU and memory beside 100 servers, against the last release
@@ -448,23 +448,23 @@ bench-node-release: testbed bin/mooring-agent-$(RELEASED) ## CPU and memory besi
 	$(SCENARIO_TEST) -v -run '^TestBenchNodeAgainstRelease$$'
 
 bench-records: testbed ## searches of one day in the full record stores of 16 members
-	go test -c -o bin/fill-records ./agent/internal/recordstore
+	go test -c -o bin/fill-records ./agent/storage/recordstore
 	$(SCENARIO_TEST) -v -run '^TestBenchRecords$$'
 
 bench-ui: build ## the instance page for a day of history, and the fleet page for 2,000 simulated instances
-	@go test -run '^$$' -bench '^BenchmarkDayPage$$' ./agent
+	@go test -run '^$$' -bench '^BenchmarkDayPage$$' ./agent/daemon
 	@$(SETUP) kube
-	$(BUILD) ./cmd/test/scale
+	$(BUILD) ./cmd/test/bench/scale
 	bin/scale -nodes 400 -queries-only
 
 bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	@$(SETUP) kube
-	$(BUILD) ./cmd/test/scale
+	$(BUILD) ./cmd/test/bench/scale
 	bin/scale $(SCALEFLAGS)
 
 bench-isolation: vm programs-isolation ## PostgreSQL with noisy neighbors (ISOLATIONFLAGS="-only reads -phase 15s" is quick)
-	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkHundredPods$$' -benchtime 300x ./agent/internal/isolation
-	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkSampler$$' -benchtime 5x ./agent/internal/runqueue
+	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkHundredPods$$' -benchtime 300x ./agent/resources/isolation
+	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkSampler$$' -benchtime 5x ./bpf/runqueue
 	bin/vmtest -memory 1G -slow-disk -timeout 3h -kernel $(KERNEL) -out $(CURDIR)/bin -- \
 	  bin/isolation -chart $(CURDIR)/bin/isolation.svg $(ISOLATIONFLAGS)
 
@@ -478,7 +478,7 @@ bench-rounds: testbed ## the same for three rounds of reported incidents, and fo
 	$(SCENARIO_TEST) -v -run '$(call tests,$(ROUNDS),$(RUN))'
 
 # The agent of this measurement does not tell its diagnosis which faults it has injected.
-bench-verdicts: LDFLAGS += -X github.com/mooring-dev/mooring/agent/trend.hideFaults=yes
+bench-verdicts: LDFLAGS += -X github.com/mooring-dev/mooring/agent/api/trend.hideFaults=yes
 bench-verdicts: need-root ## whether any fault leaves the verdict healthy while clients fail
 	@$(SETUP) kube
 	$(BUILD)blind/ ./cmd/mooring-agent ./cmd/mooring-controller ./cmd/mooringctl
@@ -503,13 +503,13 @@ generate: ## regenerate BPF objects, gRPC code, CRDs, dashboards and the referen
 	@$(SETUP) build
 	@mkdir -p bin
 	go build -o bin/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc
-	PATH="$(CACHE)/generators/path:$$PATH" go generate -tags kernel ./bpf/... ./agent/internal/runqueue ./agent/agentpb ./cmd/test/bench
-	go tool controller-gen object paths=./controller/v1alpha1
-	go tool controller-gen crd:maxDescLen=400 paths=./controller/v1alpha1 output:crd:dir=deploy/crds
+	PATH="$(CACHE)/generators/path:$$PATH" go generate -tags kernel ./bpf/... ./agent/api/agentpb ./cmd/test/bench/probe
+	go tool controller-gen object paths=./controller/api/v1alpha1 paths=./agent/api/crdtypes
+	go tool controller-gen crd:maxDescLen=400 paths=./controller/api/v1alpha1 output:crd:dir=deploy/crds
 	cp deploy/crds/mooring.dev_*.yaml deploy/helm/mooring/crds/
 	go test ./exporter -run TestGolden -update
 	go test ./deploy ./deploy/monitoring -run '^TestGenerated' -update
-	go test ./agent/operators ./chaos ./exporter ./deploy ./deploy/monitoring ./cmd/mooringctl ./cmd/mooring-agent ./cmd/mooring-controller \
+	go test ./agent/api/operators ./chaos ./exporter ./deploy ./deploy/monitoring ./cmd/mooringctl/node ./cmd/mooring-agent ./cmd/mooring-controller \
 	  -run '^TestReferenceDocs$$' -update
 
 fmt: ## format Go code

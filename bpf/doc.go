@@ -32,11 +32,11 @@
 //
 //	go generate -tags kernel ./bpf/...
 //	go test -tags kernel -exec bin/vmtest ./bpf ./bpf/internal/...   # VMTEST_KERNEL=5.10, 6.1 or 6.12
-//	MOORING_TEST_MODES=tracepoint go test -tags kernel -run TestStatementsOfPostgres ./bpf/internal/probe   # as root on a host
+//	MOORING_TEST_MODES=tracepoint go test -tags kernel -run TestStatementsOfPostgres ./bpf/probe   # as root on a host
 //
 // To add a program, write x.bpf.c and x.go, with the go:generate line in x.go. Declare only the kernel struct
 // members that you read, in headers/, with preserve_access_index. Assert the size of each shared struct in both C
 // and Go. Program names start with on_, and program and map names have at most 15 characters.
 //
 // To add an engine that uses a supported protocol, see CONTRIBUTING.md; this package needs no change.
-package bpf
+package kernel

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // Clock faults change the time that an instance reads.

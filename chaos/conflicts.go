@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // action is something that a fault does to an instance. Two faults with the same action conflict only if they also

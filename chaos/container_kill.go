@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 // FirstProcess is a container's init process. The container stops when it exits.

@@ -1,8 +1,8 @@
 package chaos
 
 import (
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // These families lower a limit of the instance's cgroup, or consume the limited resource.

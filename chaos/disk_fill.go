@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 func diskFill() Kind {

@@ -1,6 +1,6 @@
 package chaos
 
-import "github.com/mooring-dev/mooring/agent/change"
+import "github.com/mooring-dev/mooring/agent/api/change"
 
 const dnsPort = 53
 

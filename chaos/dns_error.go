@@ -1,6 +1,6 @@
 package chaos
 
-import "github.com/mooring-dev/mooring/agent/change"
+import "github.com/mooring-dev/mooring/agent/api/change"
 
 // The response codes of RFC 1035, section 4.1.1.
 var dnsCodes = map[string]uint8{"servfail": 2, "nxdomain": 3, "refused": 5}

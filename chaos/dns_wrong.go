@@ -3,7 +3,7 @@ package chaos
 import (
 	"net/netip"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 func dnsWrong() Kind {

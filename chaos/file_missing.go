@@ -3,7 +3,7 @@ package chaos
 import (
 	"syscall"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 func fileMissing() Kind {

@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // anyFile selects all files on the data device.

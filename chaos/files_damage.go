@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // rowsParam returns the confirmation parameter for kinds that can make table files inaccessible.

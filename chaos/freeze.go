@@ -3,7 +3,7 @@ package chaos
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 // maxFreeze is shorter than MaxDuration, because the kernel never ends a freeze by itself, and a primary

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/request"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/sql/sqlmatch"
 )
 
 // example is a spec of the kind that is as its help says.
@@ -73,7 +73,7 @@ func TestKinds(t *testing.T) {
 					values = slices.DeleteFunc(values, func(v string) bool { return v == "-1s" })
 				}
 				if p.Name == "statement" { // which is free text
-					values = []string{"", " ", "...", "-1", "\x00", strings.Repeat("x", request.MaxStatement+1)}
+					values = []string{"", " ", "...", "-1", "\x00", strings.Repeat("x", sqlmatch.MaxStatement+1)}
 				}
 				if p.Name == "command" || p.Name == "directory" { // which name something
 					values = []string{"", " ", "-1", "a/b", "Upper", "two words", "\x00", p.Example + " ", strings.Repeat("x", 64)}

@@ -3,7 +3,7 @@ package chaos
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 func memoryLoad() Kind {

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 func memoryPressure() Kind {

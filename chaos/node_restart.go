@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // RestartWithoutSync names the capability, and the value of the agent's --node-faults flag, that

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 func podKill() Kind {

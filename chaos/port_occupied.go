@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 func portOccupied() Kind {

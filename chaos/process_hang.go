@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 const (

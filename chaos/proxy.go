@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 // checkProxy rejects a rule that would miss the clients behind a proxy in the target's network namespace. Faults skip

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 func serviceStop() Kind {

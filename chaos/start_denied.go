@@ -4,7 +4,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
+	"github.com/mooring-dev/mooring/agent/api/change"
 )
 
 // Start faults prevent programs from starting in an instance's pod.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/request"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/sql/sqlmatch"
 )
 
 // unmatchedHelp is appended to the help text of statement faults.
@@ -82,13 +82,13 @@ func statementRule(p *params, r change.NetRule) build {
 		if r.Protocol == "" {
 			return nil, fmt.Errorf("cannot match statements of instance %q: the wire protocol of engine %q is not supported", t.Instance.ID, t.Instance.Engine)
 		}
-		expression, err := request.Expression(request.Protocol(r.Protocol), r.Statement)
-		var a *request.Automaton
+		expression, err := sqlmatch.Expression(sqlmatch.Protocol(r.Protocol), r.Statement)
+		var a *sqlmatch.Automaton
 		if err == nil {
-			a, err = request.Compile(expression)
+			a, err = sqlmatch.Compile(expression)
 		}
-		if err == nil && a.Cut && !request.Open(r.Statement) {
-			err = fmt.Errorf("only the first %d bytes are compared, so other statements with the same prefix would also match: to accept that, specify a prefix followed by three dots (...)", request.Window)
+		if err == nil && a.Cut && !sqlmatch.Open(r.Statement) {
+			err = fmt.Errorf("only the first %d bytes are compared, so other statements with the same prefix would also match: to accept that, specify a prefix followed by three dots (...)", sqlmatch.Window)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("statement %q: %w", r.Statement, err)
@@ -104,8 +104,8 @@ func (p *params) statement(name string) string {
 		return ""
 	}
 	var why error
-	for _, protocol := range []request.Protocol{request.Redis, request.MongoDB, request.MySQL, request.PostgreSQL} {
-		if _, why = request.Expression(protocol, value); why == nil {
+	for _, protocol := range []sqlmatch.Protocol{sqlmatch.Redis, sqlmatch.MongoDB, sqlmatch.MySQL, sqlmatch.PostgreSQL} {
+		if _, why = sqlmatch.Expression(protocol, value); why == nil {
 			return strings.TrimSpace(value)
 		}
 	}

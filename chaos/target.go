@@ -3,7 +3,7 @@ package chaos
 import (
 	"fmt"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // checkTarget rejects a target if the fault would miss it or would affect other workloads.

@@ -6,8 +6,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/change"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // Charge contains the facts about a target that load faults need.

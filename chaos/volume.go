@@ -3,7 +3,7 @@ package chaos
 import (
 	"fmt"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // volumeParam returns the parameter that selects the target volume.

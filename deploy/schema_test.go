@@ -21,8 +21,8 @@ import (
 	celconfig "k8s.io/apiserver/pkg/apis/cel"
 	"sigs.k8s.io/yaml"
 
-	"github.com/mooring-dev/mooring/agent/active"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 )
 
 // definition is a CustomResourceDefinition, ready to judge objects as the API
@@ -227,7 +227,7 @@ func TestProbesAreForTheEnginesThatAgentsProbe(t *testing.T) {
 	for _, f := range state.Engines() {
 		_, errs := policy.judge(t, "apiVersion: mooring.dev/v1alpha1\nkind: DatabasePolicy\nmetadata: {name: x}\nspec:\n"+
 			"  {selector: {}, engine: "+string(f.Engine)+", probe: {secretRef: {name: a}}}", nil)
-		if active.Able(f.Engine) {
+		if activeprobe.Able(f.Engine) {
 			require.Empty(t, errs, f.Engine)
 		} else {
 			require.Regexp(t, `not supported for [\w, -]*\b`+string(f.Engine), errs.ToAggregate(), f.Engine)

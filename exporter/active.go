@@ -3,7 +3,7 @@ package exporter
 import (
 	"cmp"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // active exports the results of the opt-in active probes.

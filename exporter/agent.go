@@ -3,7 +3,7 @@ package exporter
 import (
 	"strconv"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // agent exports the agent's own state. protocol is the version of its gRPC protocol.

@@ -10,8 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/digest"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // full is a node of n instances in which every metric occurs, with ten kinds of
@@ -72,7 +71,7 @@ func latencies() []int64 {
 // fullNode serves fifty instances that show as many digests as the agent lets them.
 func fullNode() http.Handler {
 	const instances = 50
-	return New(hold(full(instances, digest.MostShown(instances)/instances)), usualBounds()).Handler()
+	return New(hold(full(instances, state.MostShown(instances)/instances)), usualBounds()).Handler()
 }
 
 // TestAFullNodeHasAtMost30000Series counts what a server keeps of it.

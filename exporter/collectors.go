@@ -3,7 +3,7 @@ package exporter
 import (
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // sources exports each collector's result and duration in the last tick.

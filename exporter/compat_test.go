@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/compat"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 func TestCompatMetrics(t *testing.T) {
@@ -21,7 +21,7 @@ func TestCompatMetrics(t *testing.T) {
 			}
 		}
 	}
-	compat.Check(t, "metrics", facts)
+	contract.Check(t, "metrics", facts)
 }
 
 func TestCompatRoutes(t *testing.T) {
@@ -37,5 +37,5 @@ func TestCompatRoutes(t *testing.T) {
 		require.NotContains(t, []int{http.StatusNotFound, http.StatusMethodNotAllowed}, reply.Code, path)
 		facts = append(facts, "GET "+path)
 	}
-	compat.Check(t, "routes", facts)
+	contract.Check(t, "routes", facts)
 }

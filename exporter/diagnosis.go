@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // diagnosis exports the findings of the continuous diagnosis.

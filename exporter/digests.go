@@ -3,8 +3,8 @@ package exporter
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/sqltext"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
 // maxQueryBytes limits a statement's text in a label, because a server with a label length limit rejects

@@ -6,7 +6,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // nativeOnly declares a histogram without classic buckets. The text formats do not support native

@@ -23,7 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/reference/metrics.md and testdata/metrics.golden")

@@ -36,7 +36,7 @@ func TestLabelsAreBounded(t *testing.T) {
 		"cpus": "one at a time for an instance", "mems": "one at a time for an instance",
 		"kind": "the known faults, parts of memory", "phase": "as many as a fault, or a resize, has",
 		"name": "the known capabilities", "mode": "eight values", "probe": "three values", "reason": "the list in package bpf",
-		"cluster": "an instance on this node", "role": "three values", "digest": "one at a time, or those an instance shows, see agent/digest", "writer": "two values",
+		"cluster": "an instance on this node", "role": "three values", "digest": "one at a time, or those an instance shows, see agent/statements/digest", "writer": "two values",
 		"outcome": "three values", "stage": "four values", "ended_by": "three values", "wait_class": "six values", "query": "one for each digest",
 		"db_response_status_code": "forty of an instance and other",
 		"protocol":                "one", "detail": "one for each capability, once at start",

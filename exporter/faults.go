@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // faults exports the injected faults. A fault can briefly outlive its instance; its namespace, pod and

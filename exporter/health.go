@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // staleTicks is the snapshot age, in ticks, above which the agent is considered stuck.

@@ -3,7 +3,7 @@ package exporter
 import (
 	"strconv"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // instances exports the instances that were discovered on the node.

@@ -1,6 +1,6 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import "github.com/mooring-dev/mooring/agent/api/state"
 
 // isolation exports limits and noisy neighbors. Tenants can read the series of their namespace, so none names a
 // neighbor.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // network exports each instance's TCP statistics.

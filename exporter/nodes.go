@@ -3,7 +3,7 @@ package exporter
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/numa"
 )
 

@@ -3,7 +3,7 @@ package exporter
 import (
 	"maps"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // mergedOperations merges the traffic counters of failed and successful operations with the same name.

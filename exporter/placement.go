@@ -3,7 +3,7 @@ package exporter
 import (
 	"strconv"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // maxListBytes limits the length of a CPU or NUMA node list in a label. On a large machine, a list such

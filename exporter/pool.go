@@ -1,6 +1,6 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import "github.com/mooring-dev/mooring/agent/api/state"
 
 // pool exports the node's committed capacity and its thresholds.
 func pool() family {

@@ -1,6 +1,6 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import "github.com/mooring-dev/mooring/agent/api/state"
 
 // probe exports the statement probe's mode, coverage and losses.
 func probe() family {

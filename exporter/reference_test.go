@@ -68,7 +68,7 @@ func controllerMetricRows(t *testing.T) string {
 	components, err := filepath.Glob("../controller/internal/*/*.go")
 	require.NoError(t, err)
 	var nodes []ast.Node
-	const general = "../controller/internal/wiring/metrics.go" // its metrics come first
+	const general = "../controller/daemon/wiring/metrics.go" // its metrics come first
 	components = slices.DeleteFunc(components, func(path string) bool { return path == general })
 	for _, path := range append([]string{general}, components...) {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)

@@ -1,6 +1,6 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import "github.com/mooring-dev/mooring/agent/api/state"
 
 // resource is a metric of the resources family. read returns false if the series must be omitted.
 type resource struct {

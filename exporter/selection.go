@@ -7,8 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/digest"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 const (
@@ -73,7 +72,7 @@ func (ds *digestSelector) snapshot(src Source, limit int) *state.Snapshot {
 
 // digestBudget returns how many digests a node exports. The wait classes of a digest take the samples of two more.
 func digestBudget(instances int) int {
-	most := digest.MostShown(instances)
+	most := state.MostShown(instances)
 	return max(most-2*minDetailed*instances, min(most, minDigests*instances))
 }
 

@@ -1,6 +1,6 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import "github.com/mooring-dev/mooring/agent/api/state"
 
 // sessions exports unexpected access, the matches of audit rules, and the load by the dimensions that a policy has opted in to.
 func sessions() family {

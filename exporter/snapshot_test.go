@@ -3,7 +3,7 @@ package exporter
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 func taken() time.Time { return time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) }

@@ -1,6 +1,6 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import "github.com/mooring-dev/mooring/agent/api/state"
 
 // traffic exports the bytes, rows, errors and logins of each instance's clients.
 func traffic() family {

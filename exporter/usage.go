@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // column is a metric with a function that reads its series from a V. read calls put for each series,

@@ -1,6 +1,6 @@
 package exporter
 
-import "github.com/mooring-dev/mooring/agent/state"
+import "github.com/mooring-dev/mooring/agent/api/state"
 
 // maxSamples is the sample budget of a text scrape, minus a reserve for the process and exporter
 // metrics.

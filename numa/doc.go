@@ -17,7 +17,7 @@
 // least memory migration, measured in quarters of its reservation.
 //
 // Next come the nodes that would stay below their blue threshold, if the caller sets one (package
-// agent/pool). On a fuller node, rebalancing might soon move the instance again. This preference never
+// agent/node/pool). On a fuller node, rebalancing might soon move the instance again. This preference never
 // causes a rejection.
 //
 // Next come the nodes nearest to the data disk, or to the network interfaces if the disk's location is
@@ -48,7 +48,7 @@
 //
 // In the first row, each machine makes the best move from Plan once a day. Agents do not do this
 // automatically. In a NodePool, they only move instances off a node that exceeds its yellow threshold
-// (package agent/pool), which is not simulated. Users find other moves with `mooringctl plan`. Without
+// (package agent/node/pool), which is not simulated. Users find other moves with `mooringctl plan`. Without
 // manual moves, the single-node row applies, or the pack row if a DatabasePolicy specifies it.
 //
 // With one Ledger per machine, placing 10,000 instances takes less than 50 ms (BenchmarkPlaceFleet).

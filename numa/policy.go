@@ -45,7 +45,7 @@ type Workload struct {
 	// prefers nodes close to them, but never rejects or moves a workload for this reason.
 	Near CPUSet
 	// Blue lists the nodes that the whole workload would push above their blue threshold (package
-	// agent/pool). The value is the number of equal parts needed for one part to stay below it.
+	// agent/node/pool). The value is the number of equal parts needed for one part to stay below it.
 	// Placement prefers other nodes, but never rejects or moves a workload for this reason. Plan never
 	// moves the workload to these nodes.
 	Blue map[int]int64

@@ -5,8 +5,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-
-	"github.com/mooring-dev/mooring/agent/state"
 )
 
 // NoRoomError reports that a workload fits on no node, with the reason for each node.
@@ -199,5 +197,13 @@ func (l *Ledger) reason(i int, w *Workload, parts int64) string {
 // sizeText rounds a size to whole Mi with math.Floor or math.Ceil. Callers round a shortage up, so
 // that it never appears as zero.
 func sizeText(bytes int64, round func(float64) float64) string {
-	return state.FormatBytes(round(float64(bytes)/(1<<20))*(1<<20), nil)
+	mebibytes := int64(round(float64(bytes) / (1 << 20)))
+
+	switch {
+	case mebibytes == 0 || mebibytes%(1<<10) != 0:
+		return fmt.Sprintf("%dMi", mebibytes)
+	case mebibytes%(1<<20) != 0:
+		return fmt.Sprintf("%dGi", mebibytes>>10)
+	}
+	return fmt.Sprintf("%dTi", mebibytes>>20)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestReadThisMachine needs the virtual machine of cmd/test/vmtest: two nodes with
+// TestReadThisMachine needs the virtual machine of cmd/test/vm/vmtest: two nodes with
 // one CPU each at a distance of 21.
 func TestReadThisMachine(t *testing.T) {
 	topology, err := Read("/sys", "/proc")

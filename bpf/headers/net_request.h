@@ -3,7 +3,7 @@
 /*
  * net_request.h: checks whether a client's TCP segment starts with the selected statement.
  *
- * The agent compiles the statement into an automaton (agent/request). This code runs it over the
+ * The agent compiles the statement into an automaton (agent/sql/sqlmatch). This code runs it over the
  * segment, one step per byte, so text matching needs no protocol parser and no branches on the content.
  */
 
@@ -15,7 +15,7 @@
 
 #include <bpf/bpf_helpers.h>
 
-/* These are the constants of agent/request. */
+/* These are the constants of agent/sql/sqlmatch. */
 #define REQUEST_WINDOW 1024
 #define REQUEST_CLASSES 128
 #define REQUEST_END (REQUEST_CLASSES - 1)

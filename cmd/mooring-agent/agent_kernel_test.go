@@ -24,10 +24,10 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
-	"github.com/mooring-dev/mooring/bpf/kerneltest/timing"
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/kerneltest"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 )
 
 // TestMain lets the test binary stand in for the agent's own, which starts
@@ -46,13 +46,13 @@ const noProbe = "--probe=off"
 type node struct {
 	t      *testing.T
 	dir    string
-	orders *kerneltest.Database
-	ledger *kerneltest.Database
+	orders *dbserver.Database
+	ledger *dbserver.Database
 	agent  *rig.Agent
 	client agentpb.AgentClient
 }
 
-func newNode(t *testing.T) *node { return newNodeOn(t, kerneltest.Dir(t)) }
+func newNode(t *testing.T) *node { return newNodeOn(t, dbserver.Dir(t)) }
 
 // newNodeOn has the data of orders in a directory of the caller's choice.
 func newNodeOn(t *testing.T, orders string) *node {
@@ -60,12 +60,12 @@ func newNodeOn(t *testing.T, orders string) *node {
 	dir, err := os.MkdirTemp("/scratch", "agent")
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
-	kerneltest.Run(t, "modprobe", "dm-mod") // as on any node with LVM
+	dbserver.Run(t, "modprobe", "dm-mod") // as on any node with LVM
 	process, err := rig.NewAgent("/proc/self/exe", dir)
 	require.NoError(t, err)
 	n := &node{t: t, dir: dir, agent: process}
-	n.orders = kerneltest.Redis(t, orders, kerneltest.Port(t), kerneltest.Cgroup(t))
-	n.ledger = kerneltest.Redis(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
+	n.orders = dbserver.Redis(t, orders, dbserver.Port(t), dbserver.Cgroup(t))
+	n.ledger = dbserver.Redis(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
 	// The default backoff grows to two minutes while an agent starts.
 	retry := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1, MaxDelay: time.Second}, MinConnectTimeout: time.Minute}
 	conn, err := grpc.NewClient("unix:"+n.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithConnectParams(retry))
@@ -77,7 +77,7 @@ func newNodeOn(t *testing.T, orders string) *node {
 			n.end(syscall.SIGKILL)
 		}
 		// Whatever a failed test left frozen must thaw, or nothing ends.
-		for _, db := range []*kerneltest.Database{n.orders, n.ledger} {
+		for _, db := range []*dbserver.Database{n.orders, n.ledger} {
 			_ = os.WriteFile(filepath.Join(db.Cgroup, "cgroup.freeze"), []byte("0"), 0)
 		}
 	})
@@ -130,7 +130,7 @@ func (n *node) apply(r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
 }
 
 // id is what the agent calls the server in this cgroup.
-func id(db *kerneltest.Database) string { return "/" + filepath.Base(db.Cgroup) }
+func id(db *dbserver.Database) string { return "/" + filepath.Base(db.Cgroup) }
 
 func (n *node) freeze(uid string, d time.Duration) *agentpb.Fault {
 	n.t.Helper()
@@ -144,21 +144,21 @@ func (n *node) freeze(uid string, d time.Duration) *agentpb.Fault {
 	return r.GetFault()
 }
 
-func frozen(db *kerneltest.Database) bool {
+func frozen(db *dbserver.Database) bool {
 	b, err := os.ReadFile(filepath.Join(db.Cgroup, "cgroup.events"))
 	return err == nil && strings.Contains(string(b), "frozen 1")
 }
 
 // requireThawedAt waits for a freeze to end, no earlier than deadline and at most grace later.
-func requireThawedAt(t *testing.T, db *kerneltest.Database, deadline time.Time, grace time.Duration) {
+func requireThawedAt(t *testing.T, db *dbserver.Database, deadline time.Time, grace time.Duration) {
 	t.Helper()
-	require.LessOrEqual(t, timing.Overrun(deadline, func() bool { return frozen(db) }), grace)
+	require.LessOrEqual(t, kerneltest.Overrun(deadline, func() bool { return frozen(db) }), grace)
 	// The deadline was converted from the boot clock.
 	require.Less(t, time.Until(deadline), 50*time.Millisecond, "the freeze ended early")
 }
 
 // ping asks a Redis server for one reply.
-func ping(db *kerneltest.Database) error {
+func ping(db *dbserver.Database) error {
 	c, err := net.DialTimeout("tcp", db.Address(), 5*time.Second)
 	if err != nil {
 		return err
@@ -178,7 +178,7 @@ func ping(db *kerneltest.Database) error {
 // controls is every control file an operation of ours may write.
 func (n *node) controls() map[string]string {
 	all := map[string]string{}
-	for _, db := range []*kerneltest.Database{n.orders, n.ledger} {
+	for _, db := range []*dbserver.Database{n.orders, n.ledger} {
 		for _, f := range []string{"cpu.max", "memory.max", "cpuset.cpus", "cpuset.mems", "cgroup.freeze"} {
 			b, err := os.ReadFile(filepath.Join(db.Cgroup, f))
 			require.NoError(n.t, err)
@@ -190,8 +190,8 @@ func (n *node) controls() map[string]string {
 
 func TestAgentOnARealKernel(t *testing.T) {
 	// Limits on a disk are for those who have it to themselves.
-	n := newNodeOn(t, kerneltest.NewVolume(t, "orders").Mount)
-	kernelLog := kerneltest.KernelLog(t)
+	n := newNodeOn(t, dbserver.NewVolume(t, "orders").Mount)
+	kernelLog := dbserver.KernelLog(t)
 	n.start()
 	t.Run("startup loads no program that writes to process memory", func(t *testing.T) {
 		require.NotEmpty(t, n.status().GetCapabilities())

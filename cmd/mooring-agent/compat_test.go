@@ -4,9 +4,9 @@ import (
 	"io"
 	"testing"
 
-	"github.com/mooring-dev/mooring/cmd/test/compat"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 func TestCompatCommands(t *testing.T) {
-	compat.Check(t, "commands", compat.CommandFacts("mooring-agent", root(io.Discard, io.Discard), "node"))
+	contract.Check(t, "commands", contract.CommandFacts("mooring-agent", root(io.Discard, io.Discard), "node"))
 }

@@ -19,8 +19,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
-	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/wire"
 )
 
 // secret stands in all that hostile clients say, as a value or a password.
@@ -28,7 +28,7 @@ const secret = "hunter2"
 
 // victim is a server and how it is spoken to.
 type victim struct {
-	db *kerneltest.Database
+	db *dbserver.Database
 	// login is let in and refused is not. statement holds a value, and long has a reply that no buffers hold.
 	login, refused, long []byte
 	statement            func(value string) []byte
@@ -38,10 +38,10 @@ type victim struct {
 // get what is no conversation. Package bpf has each case by itself, and larger.
 func TestHostileClientsOfARunningAgent(t *testing.T) {
 	n := newNode(t)
-	metrics, records := fmt.Sprintf("127.0.0.1:%d", kerneltest.Port(t)), filepath.Join(n.dir, "records")
+	metrics, records := fmt.Sprintf("127.0.0.1:%d", dbserver.Port(t)), filepath.Join(n.dir, "records")
 	n.agent.Args = []string{"--metrics", metrics, "--audit", "all,session", "--records", records}
 	n.start()
-	pg := kerneltest.Postgres(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
+	pg := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
 	require.Eventually(t, func() bool { return len(n.status().GetInstances()) == 3 }, time.Minute, 100*time.Millisecond)
 	before := resident(t, n.agent.PID())
 	for _, v := range []victim{{
@@ -62,7 +62,7 @@ func TestHostileClientsOfARunningAgent(t *testing.T) {
 		awaitMetric(t, metrics, `db_server_requests_blocked`+of+`1\n`)
 		awaitMetric(t, metrics, `db_server_logins_total\{[^}]*instance="`+id(v.db)+`"[^}]*result="failed"\} [1-9]`)
 		aborted := n.status().GetProbe().GetLost()["aborted"]
-		for _, pid := range kerneltest.PIDs(t, v.db.Cgroup) {
+		for _, pid := range dbserver.PIDs(t, v.db.Cgroup) {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended with another
 		}
 		require.Eventually(t, func() bool { return n.status().GetProbe().GetLost()["aborted"] > aborted }, time.Minute, 100*time.Millisecond,

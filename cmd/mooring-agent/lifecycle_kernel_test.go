@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
 
 // leased asks for a freeze until end under a lease, again and again for as
@@ -98,7 +98,7 @@ func TestLeasesAndTheirEvidence(t *testing.T) {
 }
 
 func TestTheAgentFindsItsWayOutOfACgroupNamespace(t *testing.T) {
-	dir, err := os.Open(kerneltest.Cgroup(t))
+	dir, err := os.Open(dbserver.Cgroup(t))
 	require.NoError(t, err)
 	defer dir.Close()
 	n := newNode(t)
@@ -128,7 +128,7 @@ func TestTheAgentFindsItsWayOutOfACgroupNamespace(t *testing.T) {
 }
 
 func TestAKeeperSurvivesTheAgentsContainer(t *testing.T) {
-	container := kerneltest.Cgroup(t)
+	container := dbserver.Cgroup(t)
 	n := newNode(t)
 	n.agent.Args = []string{noProbe}
 	// The program lies where it will be gone, as a container's files are.
@@ -145,7 +145,7 @@ func TestAKeeperSurvivesTheAgentsContainer(t *testing.T) {
 	procs, err := os.ReadFile(filepath.Join(container, "cgroup.procs"))
 	require.NoError(t, err)
 	require.Equal(t, strconv.Itoa(n.agent.PID()), strings.TrimSpace(string(procs)), "the keeper is not in it")
-	for _, pid := range append(kerneltest.PIDs(t, "/sys/fs/cgroup/mooring.keeper"), n.agent.PID()) {
+	for _, pid := range append(dbserver.PIDs(t, "/sys/fs/cgroup/mooring.keeper"), n.agent.PID()) {
 		score, err := os.ReadFile(fmt.Sprintf("/proc/%d/oom_score_adj", pid))
 		require.NoError(t, err)
 		require.Equal(t, "-500\n", string(score), "whoever ends faults is spared when memory runs out")

@@ -12,12 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
 
 // begin starts a fault that must begin.
-func (n *node) begin(db *kerneltest.Database, uid, kind string, d time.Duration, params map[string]string) *agentpb.Fault {
+func (n *node) begin(db *dbserver.Database, uid, kind string, d time.Duration, params map[string]string) *agentpb.Fault {
 	n.t.Helper()
 	r, err := n.apply(&agentpb.ApplyRequest{Uid: uid, Instance: id(db), Desired: &agentpb.ApplyRequest_Fault{
 		Fault: &agentpb.FaultSpec{Kind: kind, Params: params, Duration: durationpb.New(d)},
@@ -27,7 +27,7 @@ func (n *node) begin(db *kerneltest.Database, uid, kind string, d time.Duration,
 }
 
 // lowered are the limits that faults lower, of one server.
-func lowered(t *testing.T, db *kerneltest.Database) map[string]string {
+func lowered(t *testing.T, db *dbserver.Database) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for _, f := range []string{"cpu.max", "memory.high", "pids.max", "io.max"} {
@@ -72,6 +72,6 @@ func (n *node) kills(t *testing.T) {
 	f := n.begin(n.orders, "f-signal", "process-kill", time.Minute, nil)
 	require.Equal(t, "ended", f.GetPhase())
 	require.Equal(t, "done", f.GetReason())
-	require.Eventually(t, func() bool { return len(kerneltest.PIDs(t, n.orders.Cgroup)) == 0 }, 45*time.Second, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return len(dbserver.PIDs(t, n.orders.Cgroup)) == 0 }, 45*time.Second, 20*time.Millisecond)
 	require.NoError(t, ping(n.ledger), "the neighbour answers")
 }

@@ -14,9 +14,9 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
-	"github.com/mooring-dev/mooring/bpf/kerneltest/timing"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/kerneltest"
 )
 
 // load asks for a fault that uses something up.
@@ -31,14 +31,14 @@ func TestALoadLivesAndDiesWithItsAgent(t *testing.T) {
 	n.agent.Args = []string{noProbe}
 	require.NoError(t, os.WriteFile(filepath.Join(n.orders.Cgroup, "cpu.max"), []byte("100000 100000"), 0))
 	n.start()
-	alone, neighbour := kerneltest.PIDs(t, n.orders.Cgroup), kerneltest.PIDs(t, n.ledger.Cgroup)
-	guests := func() int { return len(kerneltest.PIDs(t, n.orders.Cgroup)) - len(alone) }
+	alone, neighbour := dbserver.PIDs(t, n.orders.Cgroup), dbserver.PIDs(t, n.ledger.Cgroup)
+	guests := func() int { return len(dbserver.PIDs(t, n.orders.Cgroup)) - len(alone) }
 
 	begun := time.Now()
 	_, err := n.load("burn", "cpu-burn", map[string]string{"percent": "50"})
 	require.NoError(t, err)
 	require.Equal(t, 1, guests())
-	require.Equal(t, neighbour, kerneltest.PIDs(t, n.ledger.Cgroup))
+	require.Equal(t, neighbour, dbserver.PIDs(t, n.ledger.Cgroup))
 	require.Eventually(t, func() bool { return n.fault("burn").GetHits() > 1000 }, 45*time.Second, 100*time.Millisecond)
 	require.Greater(t, time.Since(begun), time.Second, "half a CPU takes two seconds for one")
 	time.Sleep(3 * time.Second) // instances are looked for each second
@@ -48,7 +48,7 @@ func TestALoadLivesAndDiesWithItsAgent(t *testing.T) {
 	require.NoError(t, ping(n.orders))
 
 	require.Error(t, n.end(syscall.SIGKILL))
-	require.LessOrEqual(t, timing.Overrun(time.Now(), func() bool { return guests() > 0 }), time.Second)
+	require.LessOrEqual(t, kerneltest.Overrun(time.Now(), func() bool { return guests() > 0 }), time.Second)
 	n.start()
 	f := n.fault("burn")
 	require.Equal(t, "recovered", f.GetReason())

@@ -16,13 +16,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/mooring-dev/mooring/agent"
-	"github.com/mooring-dev/mooring/agent/keeper"
-	"github.com/mooring-dev/mooring/agent/load"
-	"github.com/mooring-dev/mooring/agent/pool"
+	"github.com/mooring-dev/mooring/agent/daemon"
+	"github.com/mooring-dev/mooring/agent/faults/exhaust"
+	"github.com/mooring-dev/mooring/agent/node/keeper"
+	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/cmd/internal/buildinfo"
-	"github.com/mooring-dev/mooring/cmd/internal/daemon"
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
+	"github.com/mooring-dev/mooring/cmd/internal/startup"
 	"github.com/mooring-dev/mooring/exporter"
 )
 
@@ -45,11 +45,11 @@ func start(args []string, stdout, stderr io.Writer) int {
 
 // run returns the exit status: 0 for success, 1 for a failure and 2 for a usage error.
 func run(args []string, stdout, stderr io.Writer) int {
-	return daemon.Run(root(stdout, stderr), args, stdout, stderr)
+	return startup.Run(root(stdout, stderr), args, stdout, stderr)
 }
 
 func root(stdout, stderr io.Writer) *cobra.Command {
-	cfg := agent.Default()
+	cfg := daemon.Default()
 	cfg.Version = version
 	var check, logJSON bool
 	cmd := &cobra.Command{
@@ -66,11 +66,11 @@ func root(stdout, stderr io.Writer) *cobra.Command {
 			if err := cfg.Validate(); err != nil {
 				return err
 			}
-			log := daemon.Logger(stderr, logJSON)
+			log := startup.Logger(stderr, logJSON)
 			if check {
-				return daemon.Failure(doctor(cmd.Context(), cfg, stdout))
+				return startup.Failure(doctor(cmd.Context(), cfg, stdout))
 			}
-			return daemon.Failure(serve(cmd.Context(), cfg, log))
+			return startup.Failure(serve(cmd.Context(), cfg, log))
 		},
 	}
 	configFlags(cmd.Flags(), &cfg)
@@ -82,7 +82,7 @@ func root(stdout, stderr io.Writer) *cobra.Command {
 }
 
 // configFlags makes every field of the configuration a flag.
-func configFlags(f *pflag.FlagSet, c *agent.Config) {
+func configFlags(f *pflag.FlagSet, c *daemon.Config) {
 	f.StringVar(&c.NodeName, "node", c.NodeName, "Kubernetes name of this node")
 	f.StringVar(&c.StateDir, "state-dir", c.StateDir, "directory for the journal and other state; must persist across restarts")
 	f.StringVar(&c.Socket, "socket", c.Socket, "Unix socket for mooringctl")
@@ -103,7 +103,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.RuntimeSocket, "runtime-socket", c.RuntimeSocket, "host path of the container runtime's CRI socket (default: detect k3s, RKE2, k0s, containerd, CRI-O, iSulad or Docker)")
 	f.BoolVar(&c.RequireVerified, "require-verified", true,
 		"require accept=damage for a harmful fault from which the engine is not verified to recover")
-	f.StringSliceVar(&c.NodeFaults, "node-faults", c.NodeFaults, "whole-node faults that a ChaosExperiment is allowed to run on this node: "+strings.Join(agent.NodeFaults(), ", ")+" (default: none)")
+	f.StringSliceVar(&c.NodeFaults, "node-faults", c.NodeFaults, "whole-node faults that a ChaosExperiment is allowed to run on this node: "+strings.Join(daemon.NodeFaults(), ", ")+" (default: none)")
 	f.StringVar(&c.ProcRoot, "proc-root", c.ProcRoot, "mount point of the host's proc file system")
 	f.StringVar(&c.SysRoot, "sys-root", c.SysRoot, "mount point of the host's sysfs")
 	f.StringVar(&c.CgroupRoot, "cgroup-root", c.CgroupRoot, "mount point of the host's cgroup file system")
@@ -134,7 +134,7 @@ func configFlags(f *pflag.FlagSet, c *agent.Config) {
 }
 
 // readExplicitOffs applies the flags for which false means more than leaving them out.
-func readExplicitOffs(f *pflag.FlagSet, c *agent.Config) {
+func readExplicitOffs(f *pflag.FlagSet, c *daemon.Config) {
 	if f.Changed("tls-text") && !c.Statements.TLSText {
 		c.Statements.TLSTextByDefault = false
 		c.Statements.TLSTextForbidden = true
@@ -158,23 +158,23 @@ func keeperCommand() *cobra.Command {
 		Use:    keeper.Command + " MARKER",
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
-		RunE:   func(_ *cobra.Command, args []string) error { return daemon.Failure(keeper.Main(args[0])) },
+		RunE:   func(_ *cobra.Command, args []string) error { return startup.Failure(keeper.Main(args[0])) },
 	}
 }
 
 // loadCommand is the hidden command that runs the load process of a resource exhaustion fault.
 func loadCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:    load.Command + " RULE",
+		Use:    exhaust.Command + " RULE",
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
-		RunE:   func(_ *cobra.Command, args []string) error { return daemon.Failure(load.Main(args[0])) },
+		RunE:   func(_ *cobra.Command, args []string) error { return startup.Failure(exhaust.Main(args[0])) },
 	}
 }
 
 // serve starts the agent. It rolls back what the previous agent left, opens the socket and /metrics, and
 // then probes and monitors the node.
-func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
+func serve(ctx context.Context, cfg daemon.Config, log *slog.Logger) error {
 	if os.Geteuid() != 0 {
 		return errors.New("must run as root to load BPF programs and write cgroup files")
 	}
@@ -186,7 +186,7 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	a, err := agent.New(cfg, log)
+	a, err := daemon.New(cfg, log)
 	if err != nil {
 		return err
 	}
@@ -199,19 +199,19 @@ func serve(ctx context.Context, cfg agent.Config, log *slog.Logger) error {
 	e := exporter.New(a, a.ClassicBounds(), exporter.WithHealth(a), exporter.WithCompact(cfg.CompactMetrics),
 		exporter.WithProtocol(a.Protocol()), exporter.WithLogger(log), exporter.WithTexts(mayReadTexts(l.Addr())))
 	log.Info("agent started", "component", "agent", "node", cfg.NodeName, "version", cfg.Version, "socket", cfg.Socket, "metrics", l.Addr().String(), "listen", cfg.Listen)
-	server := agent.NewServer(a, log)
+	server := daemon.NewServer(a, log)
 	server.PublicMetrics = e.PublicText
-	return agent.Group(ctx,
-		agent.Service{Name: "agent", Run: a.Run},
-		agent.Service{Name: "grpc", Run: server.ServeUnix},
-		agent.Service{Name: "grpc-tls", Run: server.ServeTLS},
-		agent.Service{Name: "metrics", Run: func(ctx context.Context) error { return serveHTTP(ctx, l, e, guard) }},
+	return daemon.Group(ctx,
+		daemon.Service{Name: "agent", Run: a.Run},
+		daemon.Service{Name: "grpc", Run: server.ServeUnix},
+		daemon.Service{Name: "grpc-tls", Run: server.ServeTLS},
+		daemon.Service{Name: "metrics", Run: func(ctx context.Context) error { return serveHTTP(ctx, l, e, guard) }},
 	)
 }
 
 // doctor prints the node's capabilities without starting the agent.
-func doctor(ctx context.Context, cfg agent.Config, w io.Writer) error {
-	caps, err := agent.Check(ctx, cfg)
+func doctor(ctx context.Context, cfg daemon.Config, w io.Writer) error {
+	caps, err := daemon.Check(ctx, cfg)
 	if err != nil {
 		return err
 	}

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent"
-	"github.com/mooring-dev/mooring/agent/crowd"
+	"github.com/mooring-dev/mooring/agent/api/transport"
+	"github.com/mooring-dev/mooring/agent/daemon"
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/exporter"
 )
@@ -18,7 +18,7 @@ import (
 const maxClients = 64
 
 // metricsGuard returns the guard of the metrics port, or nil if no API server can check tokens.
-func metricsGuard(cfg agent.Config, log *slog.Logger) (*metricsauth.Guard, error) {
+func metricsGuard(cfg daemon.Config, log *slog.Logger) (*metricsauth.Guard, error) {
 	o := metricsauth.Options{TLSDir: cfg.MetricsTLSDir, Kubeconfig: cfg.Kubeconfig, Optional: cfg.MetricsTLSDir == ""}
 	if o.Optional && !cfg.Kubernetes {
 		return nil, nil
@@ -49,7 +49,7 @@ func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter, guard 
 	}
 	stop := context.AfterFunc(ctx, func() { srv.Close() })
 	defer stop()
-	l = crowd.New(l, maxClients)
+	l = transport.NewLimitedListener(l, maxClients)
 	if guard != nil {
 		l = guard.Protect(srv, l)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent"
+	"github.com/mooring-dev/mooring/agent/daemon"
 	"github.com/mooring-dev/mooring/exporter"
 )
 
@@ -20,7 +20,7 @@ func TestWithoutACertificateMetricsAreClosedButTheAgentIsHealthy(t *testing.T) {
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	require.NoError(t, os.WriteFile(kubeconfig, []byte("current-context: c\ncontexts: [{name: c, context: {cluster: c}}]\n"+
 		"clusters: [{name: c, cluster: {server: https://unused.invalid}}]"), 0o600))
-	guard, err := metricsGuard(agent.Config{MetricsTLSDir: t.TempDir(), Kubeconfig: kubeconfig}, slog.New(slog.DiscardHandler))
+	guard, err := metricsGuard(daemon.Config{MetricsTLSDir: t.TempDir(), Kubeconfig: kubeconfig}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -45,15 +45,15 @@ func TestPinsNeverKill(t *testing.T) {
 		touchBuffers(t, db)
 	})
 	t.Run("another process fills the node", func(t *testing.T) {
-		db := kerneltest.Postgres(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t))
+		db := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
 		require.NoError(t, n.pinToNode1(t, db))
 		dir := t.TempDir()
-		kerneltest.Run(t, "mount", "-t", "tmpfs", "-o", "size=100%,mpol=prefer:1", "none", dir)
-		defer kerneltest.Run(t, "umount", dir)
-		kerneltest.Run(t, "sh", "-c", "sync; echo 1 >/proc/sys/vm/drop_caches")
+		dbserver.Run(t, "mount", "-t", "tmpfs", "-o", "size=100%,mpol=prefer:1", "none", dir)
+		defer dbserver.Run(t, "umount", dir)
+		dbserver.Run(t, "sh", "-c", "sync; echo 1 >/proc/sys/vm/drop_caches")
 		node, err := numa.ReadMemory("/sys", numa.Node{ID: 1})
 		require.NoError(t, err)
-		kerneltest.Run(t, "fallocate", "-l", fmt.Sprint(node.MemFreeBytes), dir+"/filler")
+		dbserver.Run(t, "fallocate", "-l", fmt.Sprint(node.MemFreeBytes), dir+"/filler")
 
 		awaitMems(t, db, "0-1")
 		requireAnswer(t, db, "SELECT octet_length(repeat(repeat('x', 1048576), 256))")
@@ -63,7 +63,7 @@ func TestPinsNeverKill(t *testing.T) {
 	})
 }
 
-func (n *node) pinToNode1(t *testing.T, db *kerneltest.Database) error {
+func (n *node) pinToNode1(t *testing.T, db *dbserver.Database) error {
 	require.Eventually(t, func() bool {
 		return slices.ContainsFunc(n.status().GetInstances(), func(in *agentpb.Instance) bool { return in.GetId() == id(db) })
 	}, 5*time.Minute, 200*time.Millisecond)
@@ -72,7 +72,7 @@ func (n *node) pinToNode1(t *testing.T, db *kerneltest.Database) error {
 	return err
 }
 
-func awaitMems(t *testing.T, db *kerneltest.Database, want string) {
+func awaitMems(t *testing.T, db *dbserver.Database, want string) {
 	assert.Eventually(t, func() bool {
 		mems, err := os.ReadFile(filepath.Join(db.Cgroup, "cpuset.mems.effective"))
 		return err == nil && strings.TrimSpace(string(mems)) == want
@@ -85,21 +85,21 @@ func setHugePages(t *testing.T, node, pages int) {
 }
 
 // postgresWithHugePages starts a server that maps about 38 huge pages.
-func postgresWithHugePages(t *testing.T, pagesPerNode int) *kerneltest.Database {
+func postgresWithHugePages(t *testing.T, pagesPerNode int) *dbserver.Database {
 	for node := range 2 {
 		setHugePages(t, node, pagesPerNode)
 		t.Cleanup(func() { setHugePages(t, node, 0) })
 	}
-	return kerneltest.Postgres(t, kerneltest.Dir(t), kerneltest.Port(t), kerneltest.Cgroup(t), "huge_pages=on", "shared_buffers=64MB")
+	return dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t), "huge_pages=on", "shared_buffers=64MB")
 }
 
 // touchBuffers writes one row to each shared buffer.
-func touchBuffers(t *testing.T, db *kerneltest.Database) {
+func touchBuffers(t *testing.T, db *dbserver.Database) {
 	requireAnswer(t, db, "CREATE UNLOGGED TABLE t (x text) WITH (fillfactor = 10); "+
 		"INSERT INTO t SELECT repeat('x', 700) FROM generate_series(1, 8192)")
 }
 
-func requireAnswer(t *testing.T, db *kerneltest.Database, statement string) {
+func requireAnswer(t *testing.T, db *dbserver.Database, statement string) {
 	out, err := exec.Command("/usr/lib/postgresql/15/bin/psql", "-X", "-c", statement,
 		"postgres://postgres@"+db.Address()+"?sslmode=disable").CombinedOutput()
 	events, _ := os.ReadFile(filepath.Join(db.Cgroup, "memory.events")) // only for the message

@@ -12,12 +12,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
 
 // fill has a Redis server keep 128 MiB more.
-func fill(t *testing.T, db *kerneltest.Database) {
+func fill(t *testing.T, db *dbserver.Database) {
 	t.Helper()
 	c, err := net.Dial("unix", db.Socket)
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/clidoc"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated files")
@@ -18,7 +18,7 @@ func TestReferenceDocs(t *testing.T) {
 	const intro = "[Installation](../installation.md) explains how to set these flags on Kubernetes."
 	cmd := root(io.Discard, io.Discard)
 	cmd.Flag("node").DefValue = "HOSTNAME" // the real default depends on the machine
-	want := clidoc.Page("Agent reference", intro, cmd)
+	want := contract.ReferencePage("Agent reference", intro, cmd)
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 	}

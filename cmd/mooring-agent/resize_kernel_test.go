@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
 )
 
 func TestCPUIsTakenAwayInStepsAndGivenBack(t *testing.T) {

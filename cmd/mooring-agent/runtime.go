@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/cgroup"
+	"github.com/mooring-dev/mooring/agent/system/cgroup"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
-	"github.com/mooring-dev/mooring/bpf/kerneltest/timing"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/kerneltest"
 )
 
 // TestAFaultLogsInAsTheActiveProbe gives one server of two an account, and nobody but
@@ -24,15 +24,15 @@ import (
 func TestAFaultLogsInAsTheActiveProbe(t *testing.T) {
 	n := newNode(t)
 	const password = "known-to-few"
-	ask := func(db *kerneltest.Database, words ...string) string {
+	ask := func(db *dbserver.Database, words ...string) string {
 		out, err := exec.CommandContext(t.Context(), "redis-cli", append([]string{"-s", db.Socket}, words...)...).CombinedOutput()
 		require.NoError(t, err, "%s", out)
 		return string(out)
 	}
-	for _, db := range []*kerneltest.Database{n.orders, n.ledger} {
+	for _, db := range []*dbserver.Database{n.orders, n.ledger} {
 		require.Equal(t, "OK\n", ask(db, "ACL", "SETUSER", "mooring", "on", ">"+password, "+auth", "+ping", "+role", "+info"))
 	}
-	sessions := func(db *kerneltest.Database) int { return strings.Count(ask(db, "CLIENT", "LIST"), "user=mooring") }
+	sessions := func(db *dbserver.Database) int { return strings.Count(ask(db, "CLIENT", "LIST"), "user=mooring") }
 	logins := filepath.Join(t.TempDir(), "logins")
 	require.NoError(t, os.WriteFile(logins, fmt.Appendf(nil, `{%q: {"username": "mooring", "password": %q, "read": "1s"}}`, id(n.orders), password), 0o600))
 	n.agent.Args = []string{noProbe, "--probe-logins", logins}
@@ -53,7 +53,7 @@ func TestAFaultLogsInAsTheActiveProbe(t *testing.T) {
 	require.Eventually(t, func() bool { return n.fault(uid).GetHits() > 50 }, 45*time.Second, 100*time.Millisecond)
 
 	require.Error(t, n.end(syscall.SIGKILL))
-	require.LessOrEqual(t, timing.Overrun(time.Now(), func() bool { return sessions(n.orders) > 0 }), 3*time.Second)
+	require.LessOrEqual(t, kerneltest.Overrun(time.Now(), func() bool { return sessions(n.orders) > 0 }), 3*time.Second)
 	n.start()
 	f := n.fault(uid)
 	require.Equal(t, "recovered", f.GetReason())

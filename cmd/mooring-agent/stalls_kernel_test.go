@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest"
-	"github.com/mooring-dev/mooring/bpf/kerneltest/timing"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/kerneltest"
 )
 
 // stalls says whether orders is stopped and goes on again, and ledger never is.
@@ -33,7 +33,7 @@ func TestStalledInstanceResumesAfterAnyCrash(t *testing.T) {
 	require.NoError(t, ping(n.orders))
 
 	// Of the keeper the agent starts another.
-	for _, pid := range kerneltest.PIDs(t, "/sys/fs/cgroup/mooring.keeper") {
+	for _, pid := range dbserver.PIDs(t, "/sys/fs/cgroup/mooring.keeper") {
 		require.NoError(t, syscall.Kill(pid, syscall.SIGKILL))
 	}
 	n.stalls(t)
@@ -51,7 +51,7 @@ func TestStalledInstanceResumesAfterAnyCrash(t *testing.T) {
 		return files
 	}
 	active := func() bool { return len(counters()) > 0 || frozen(n.orders) }
-	require.LessOrEqual(t, timing.Overrun(f.GetDeadline().AsTime(), active), time.Second)
+	require.LessOrEqual(t, kerneltest.Overrun(f.GetDeadline().AsTime(), active), time.Second)
 	require.Never(t, func() bool { return frozen(n.orders) }, 500*time.Millisecond, time.Millisecond, "it is over without any agent")
 	require.NoError(t, ping(n.orders))
 

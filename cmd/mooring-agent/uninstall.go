@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mooring-dev/mooring/agent"
-	"github.com/mooring-dev/mooring/cmd/internal/daemon"
+	"github.com/mooring-dev/mooring/agent/daemon"
+	"github.com/mooring-dev/mooring/cmd/internal/startup"
 )
 
 // uninstallCommand returns the command that removes the agent's changes and files from this node.
-func uninstallCommand(cfg *agent.Config, stderr io.Writer) *cobra.Command {
+func uninstallCommand(cfg *daemon.Config, stderr io.Writer) *cobra.Command {
 	var purge, stay bool
 	cmd := &cobra.Command{
 		Use:   "uninstall",
@@ -24,8 +24,8 @@ func uninstallCommand(cfg *agent.Config, stderr io.Writer) *cobra.Command {
 			if err := cfg.Validate(); err != nil {
 				return err
 			}
-			if err := agent.Uninstall(cmd.Context(), *cfg, purge, daemon.Logger(stderr, false), cmd.OutOrStdout()); err != nil {
-				return daemon.Failure(err)
+			if err := daemon.Uninstall(cmd.Context(), *cfg, purge, startup.Logger(stderr, false), cmd.OutOrStdout()); err != nil {
+				return startup.Failure(err)
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), "Mooring cleanup of this node is complete")
 			if stay {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mooring-dev/mooring/cmd/internal/daemon"
-	"github.com/mooring-dev/mooring/controller/canary"
+	"github.com/mooring-dev/mooring/cmd/internal/startup"
+	"github.com/mooring-dev/mooring/controller/drills/canary"
 )
 
 func canaryCommand(stderr io.Writer, host string) *cobra.Command {
@@ -21,12 +21,12 @@ func canaryCommand(stderr io.Writer, host string) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			config, err := kubeConfig(kubeconfig)
 			if err != nil {
-				return daemon.Failure(err)
+				return startup.Failure(err)
 			}
 			config.UserAgent = "mooring-canary/" + version
 			log := logger(stderr, logJSON).With("component", "canary")
 			log.Info("canary started", "version", version, "identity", identity)
-			return daemon.Failure(canary.Run(cmd.Context(), config, identity, log))
+			return startup.Failure(canary.Run(cmd.Context(), config, identity, log))
 		},
 	}
 	f := cmd.Flags()

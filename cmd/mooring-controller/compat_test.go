@@ -4,9 +4,9 @@ import (
 	"io"
 	"testing"
 
-	"github.com/mooring-dev/mooring/cmd/test/compat"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 func TestCompatCommands(t *testing.T) {
-	compat.Check(t, "commands", compat.CommandFacts("mooring-controller", root(io.Discard), "identity"))
+	contract.Check(t, "commands", contract.CommandFacts("mooring-controller", root(io.Discard), "identity"))
 }

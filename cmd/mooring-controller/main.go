@@ -18,9 +18,9 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/mooring-dev/mooring/cmd/internal/buildinfo"
-	"github.com/mooring-dev/mooring/cmd/internal/daemon"
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
-	"github.com/mooring-dev/mooring/controller"
+	"github.com/mooring-dev/mooring/cmd/internal/startup"
+	"github.com/mooring-dev/mooring/controller/daemon"
 )
 
 // version is set by the linker.
@@ -33,12 +33,12 @@ func main() {
 
 // run returns the exit status: 0 for success, 1 for a failure and 2 for a usage error.
 func run(args []string, stdout, stderr io.Writer) int {
-	return daemon.Run(root(stderr), args, stdout, stderr)
+	return startup.Run(root(stderr), args, stdout, stderr)
 }
 
 // settings holds the flag values.
 type settings struct {
-	controller.Options
+	daemon.Options
 	kubeconfig string
 	metrics    string
 	page       string
@@ -110,55 +110,55 @@ func start(ctx context.Context, s settings, log *slog.Logger) error {
 	go tuneGC(ctx)
 	config, err := kubeConfig(s.kubeconfig)
 	if err != nil {
-		return daemon.Failure(err)
+		return startup.Failure(err)
 	}
 	s.Config, s.Log = config, log
 	if s.page != "" {
-		if s.Page, err = controller.ListenPage(s.page, s.pageTLS); err != nil {
-			return daemon.Failure(err)
+		if s.Page, err = daemon.ListenPage(s.page, s.pageTLS); err != nil {
+			return startup.Failure(err)
 		}
 		defer s.Page.Close()
 	}
 	if s.webhook != "" {
-		if s.Webhook, err = controller.ListenWebhook(s.webhook); err != nil {
-			return daemon.Failure(err)
+		if s.Webhook, err = daemon.ListenWebhook(s.webhook); err != nil {
+			return startup.Failure(err)
 		}
 		defer s.Webhook.Close()
 	}
 	if s.admission != "" {
-		if s.Admission, err = controller.ListenWebhook(s.admission); err != nil {
-			return daemon.Failure(err)
+		if s.Admission, err = daemon.ListenWebhook(s.admission); err != nil {
+			return startup.Failure(err)
 		}
 		defer s.Admission.Close()
 	}
 	if s.users != "" {
-		if s.Users, err = controller.ListenWebhook(s.users); err != nil {
-			return daemon.Failure(err)
+		if s.Users, err = daemon.ListenWebhook(s.users); err != nil {
+			return startup.Failure(err)
 		}
 		defer s.Users.Close()
 	}
 	if s.metricsTLS != "" {
 		if s.MetricsGuard, err = metricsauth.New(metricsauth.Options{TLSDir: s.metricsTLS, Kubeconfig: s.kubeconfig}, log); err != nil {
-			return daemon.Failure(err)
+			return startup.Failure(err)
 		}
 	}
 	if s.extender != "" {
-		if s.Extender, err = controller.ListenExtender(s.extender, s.extenderTLS); err != nil {
-			return daemon.Failure(err)
+		if s.Extender, err = daemon.ListenExtender(s.extender, s.extenderTLS); err != nil {
+			return startup.Failure(err)
 		}
 		defer s.Extender.Close()
 	}
-	c, err := controller.New(s.Options)
+	c, err := daemon.New(s.Options)
 	if err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", s.metrics)
 	if err != nil {
-		return daemon.Failure(fmt.Errorf("listen for metrics: %w; choose another --metrics address", err))
+		return startup.Failure(fmt.Errorf("listen for metrics: %w; choose another --metrics address", err))
 	}
 	defer l.Close()
 	log.Info("controller started", "component", "controller", "version", version, "identity", s.Identity, "metrics", l.Addr().String())
-	return daemon.Failure(c.Run(ctx, l))
+	return startup.Failure(c.Run(ctx, l))
 }
 
 func kubeConfig(path string) (*rest.Config, error) {
@@ -178,7 +178,7 @@ func kubeConfig(path string) (*rest.Config, error) {
 
 // logger creates the logger and redirects controller-runtime to it.
 func logger(w io.Writer, asJSON bool) *slog.Logger {
-	log := daemon.Logger(w, asJSON)
+	log := startup.Logger(w, asJSON)
 	ctrllog.SetLogger(logr.FromSlogHandler(log.With("component", "controller-runtime").Handler()))
 	return log
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/clidoc"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated files")
@@ -21,7 +21,7 @@ func TestReferenceDocs(t *testing.T) {
 	canary, _, err := cmd.Find([]string{"canary"})
 	require.NoError(t, err)
 	canary.Flag("identity").DefValue = "HOSTNAME"
-	want := clidoc.Page("Controller reference", intro, cmd)
+	want := contract.ReferencePage("Controller reference", intro, cmd)
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/controller/browsing"
+	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
 )
 
 // look is what a browser makes of a page of some width, in pixels.
@@ -27,7 +27,7 @@ type look struct {
 
 func lookAt(t *testing.T, page string, width int, args ...string) (l look) {
 	t.Helper()
-	browsing.Measure(t, page, width, `(() => {
+	browser.Measure(t, page, width, `(() => {
 		const charts = all("figure").map(f => box(f).top), style = d.defaultView.getComputedStyle(d.body);
 		return {
 			width: d.documentElement.scrollWidth, height: d.body.scrollHeight, lines: all("svg path").map(p => box(p).width),
@@ -80,7 +80,7 @@ func TestInABrowser(t *testing.T) {
 		dir := t.TempDir()
 		file, shot := filepath.Join(dir, "report.html"), filepath.Join(dir, "report.png")
 		require.NoError(t, os.WriteFile(file, []byte(page), 0o600))
-		browsing.Run(t, light, "--window-size=1280,2000", "--screenshot="+shot, "file://"+file)
+		browser.Run(t, light, "--window-size=1280,2000", "--screenshot="+shot, "file://"+file)
 		f, err := os.Open(shot)
 		require.NoError(t, err)
 		defer f.Close()
@@ -105,7 +105,7 @@ func TestFailoverTimelineInABrowser(t *testing.T) {
 			Width int       `json:"width"`
 			Steps []float64 `json:"steps"`
 		}
-		browsing.Measure(t, page, width, `({width: d.documentElement.scrollWidth, steps: all(".lanes circle").map(c => box(c).left)})`, &got)
+		browser.Measure(t, page, width, `({width: d.documentElement.scrollWidth, steps: all(".lanes circle").map(c => box(c).left)})`, &got)
 		require.Equal(t, width, got.Width, "nothing reaches over the edge")
 		require.Len(t, got.Steps, 5)
 		require.IsIncreasing(t, got.Steps)

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // writeInterval is the longest time between two writes of the canary.
@@ -110,7 +111,7 @@ func (c *Canary) logins() outage { return outage{c.ConnectDowntime, "connect dow
 func (d outage) occurred() bool { return d.WriteDowntime != nil && d.Total.Duration > 0 }
 func (d outage) ongoing() bool  { return d.WriteDowntime != nil && d.Ongoing }
 
-func checkDowntime(name string, objective v1alpha1.Duration, d outage) v1alpha1.ObjectiveStatus {
+func checkDowntime(name string, objective crdtypes.Duration, d outage) v1alpha1.ObjectiveStatus {
 	o := v1alpha1.ObjectiveStatus{Name: name, Result: v1alpha1.ObjectiveUnknown}
 	limit, err := objective.Parse()
 	switch {

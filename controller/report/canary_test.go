@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 func afterNoon(ms int) metav1.MicroTime {
@@ -26,7 +27,7 @@ func failover() *v1alpha1.ChaosExperiment {
 	e.Name, e.Status.Targets = "lost-primary", e.Status.Targets[:1]
 	e.Status.Targets[0].Role = "primary"
 	e.Spec.Canary = &v1alpha1.Canary{Service: "orders-rw", Objectives: &v1alpha1.Objectives{
-		MaxDowntime: new(v1alpha1.Duration("30s")), MaxLostCommits: new(int64(12)),
+		MaxDowntime: new(crdtypes.Duration("30s")), MaxLostCommits: new(int64(12)),
 	}}
 	e.Status.Canary = &v1alpha1.CanaryStatus{
 		Phase: v1alpha1.CanaryCompleted, Acknowledged: 800, SplitBrain: &v1alpha1.SplitBrain{},
@@ -69,8 +70,8 @@ func lostNone(mode v1alpha1.ReplicationMode) func(*v1alpha1.ChaosExperiment) {
 }
 
 func TestOnlySynchronousReplicationGivesAnRPOOfZero(t *testing.T) {
-	for mode, want := range map[v1alpha1.ReplicationMode]*v1alpha1.Duration{
-		v1alpha1.ReplicationSynchronous: new(v1alpha1.Duration("0s")), v1alpha1.ReplicationAsynchronous: nil, v1alpha1.ReplicationUnknown: nil,
+	for mode, want := range map[v1alpha1.ReplicationMode]*crdtypes.Duration{
+		v1alpha1.ReplicationSynchronous: new(crdtypes.Duration("0s")), v1alpha1.ReplicationAsynchronous: nil, v1alpha1.ReplicationUnknown: nil,
 	} {
 		e := failover()
 		lostNone(mode)(e)
@@ -83,7 +84,7 @@ func TestOnlySynchronousReplicationGivesAnRPOOfZero(t *testing.T) {
 }
 
 func TestConnectDowntimeIsItsOwnMeasure(t *testing.T) {
-	for limit, want := range map[v1alpha1.Duration]v1alpha1.ObjectiveResult{"15s": v1alpha1.ObjectiveMet, "14s": v1alpha1.ObjectiveMissed} {
+	for limit, want := range map[crdtypes.Duration]v1alpha1.ObjectiveResult{"15s": v1alpha1.ObjectiveMet, "14s": v1alpha1.ObjectiveMissed} {
 		e := failover()
 		lostNone(v1alpha1.ReplicationSynchronous)(e)
 		e.Spec.Canary.Objectives = &v1alpha1.Objectives{MaxConnectDowntime: &limit}

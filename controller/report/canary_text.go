@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const clockMillis = "15:04:05.000"
@@ -83,7 +83,7 @@ func (c *Canary) latency() Section {
 			continue
 		}
 		s.Rows = append(s.Rows, []string{
-			period, strconv.FormatInt(l.Commits, 10), soak.FormatSeconds(l.P50.Seconds()), soak.FormatSeconds(l.P99.Seconds()), soak.FormatSeconds(l.Max.Seconds()),
+			period, strconv.FormatInt(l.Commits, 10), guard.FormatSeconds(l.P50.Seconds()), guard.FormatSeconds(l.P99.Seconds()), guard.FormatSeconds(l.Max.Seconds()),
 		})
 	}
 	return s

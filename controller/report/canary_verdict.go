@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // addCanary updates the verdict with the canary's measurements, which take precedence over the agents'

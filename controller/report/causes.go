@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // ownFaultAdvice replaces advice that would only undo the fault.
@@ -27,23 +27,23 @@ func (f fault) slows() bool {
 }
 
 // injectedWaits has the waits that each kind of fault causes by design.
-func (f fault) injectedWaits() ([]soak.Figure, []state.WaitClass) {
+func (f fault) injectedWaits() ([]guard.Figure, []state.WaitClass) {
 	switch f.kind {
 	case "cpu-throttle", "cpu-burn", "scheduling-delay", "query-burst":
-		return []soak.Figure{"throttled", "run-queue"}, []state.WaitClass{state.WaitCPU, state.WaitRunQueue, state.WaitQueued}
+		return []guard.Figure{"throttled", "run-queue"}, []state.WaitClass{state.WaitCPU, state.WaitRunQueue, state.WaitQueued}
 	case "disk-delay", "disk-throttle", "io-hang":
-		return []soak.Figure{"io", "fsync"}, []state.WaitClass{state.WaitDisk, state.WaitAsleep}
+		return []guard.Figure{"io", "fsync"}, []state.WaitClass{state.WaitDisk, state.WaitAsleep}
 	case "memory-pressure", "memory-load":
-		return []soak.Figure{"memory", "io"}, []state.WaitClass{state.WaitDisk}
+		return []guard.Figure{"memory", "io"}, []state.WaitClass{state.WaitDisk}
 	case "table-lock", "statement-delay":
 		return nil, []state.WaitClass{state.WaitAsleep}
 	}
 	return nil, nil
 }
 
-func (f fault) causesWait(wait soak.Figure) bool {
+func (f fault) causesWait(wait guard.Figure) bool {
 	waits, _ := f.injectedWaits()
-	return slices.ContainsFunc(waits, func(w soak.Figure) bool { return soak.Waiting+w == wait })
+	return slices.ContainsFunc(waits, func(w guard.Figure) bool { return guard.Waiting+w == wait })
 }
 
 func (f fault) causesClass(class state.WaitClass) bool {

@@ -10,7 +10,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/soak"
+	"github.com/mooring-dev/mooring/agent/api/guard"
 )
 
 // The size of a chart in SVG units, which equal pixels. A wide screen shows more charts per row, not
@@ -38,18 +38,18 @@ type tick struct{ At, Text string }
 // charts lists the charts of each target in display order.
 var charts = []struct {
 	title string
-	lines []soak.Figure
+	lines []guard.Figure
 	names []string
 }{
-	{"Statements per second", []soak.Figure{soak.Rate}, []string{""}},
-	{"Statement latency", []soak.Figure{soak.P99, soak.P50}, []string{"p99", "median"}},
-	{"Client round-trip time", []soak.Figure{soak.RoundTrip}, []string{""}},
-	{"Retransmissions per second", []soak.Figure{soak.Retransmissions}, []string{""}},
-	{"Failures per second", []soak.Figure{soak.Resets, soak.FailedConnects}, []string{"resets", "connects"}},
-	{"Errors per second", []soak.Figure{soak.Errors}, []string{""}},
-	{"Replication lag", []soak.Figure{soak.Lag}, []string{""}},
-	{"CPU usage (cores)", []soak.Figure{soak.CPU}, []string{""}},
-	{"Memory usage", []soak.Figure{soak.MemoryInUse}, []string{""}},
+	{"Statements per second", []guard.Figure{guard.Rate}, []string{""}},
+	{"Statement latency", []guard.Figure{guard.P99, guard.P50}, []string{"p99", "median"}},
+	{"Client round-trip time", []guard.Figure{guard.RoundTrip}, []string{""}},
+	{"Retransmissions per second", []guard.Figure{guard.Retransmissions}, []string{""}},
+	{"Failures per second", []guard.Figure{guard.Resets, guard.FailedConnects}, []string{"resets", "connects"}},
+	{"Errors per second", []guard.Figure{guard.Errors}, []string{""}},
+	{"Replication lag", []guard.Figure{guard.Lag}, []string{""}},
+	{"CPU usage (cores)", []guard.Figure{guard.CPU}, []string{""}},
+	{"Memory usage", []guard.Figure{guard.MemoryInUse}, []string{""}},
 }
 
 // charts returns the charts of a target. The chart of a metric that was not measured has no lines.
@@ -77,8 +77,8 @@ func (t *Target) charts(r *Report) []chart {
 // curve is the time series of one metric.
 type curve struct {
 	name  string
-	of    soak.Figure
-	steps []soak.Step
+	of    guard.Figure
+	steps []guard.Step
 }
 
 // chart lays out curves on a shared scale, in the unit of the first curve. It shades the fault period,
@@ -98,7 +98,7 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 		}
 	}
 	for _, share := range []float64{0, 0.5, 1} {
-		d.Up = append(d.Up, tick{coordinate(a.y(a.top * share)), of.Text(soak.Figures{of: a.top * share})})
+		d.Up = append(d.Up, tick{coordinate(a.y(a.top * share)), of.Text(guard.Figures{of: a.top * share})})
 	}
 	d.Along = a.timeTicks()
 	return d
@@ -106,7 +106,7 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 
 // Charts draws the metrics of an instance without a fault period. from and to are in seconds, on the
 // same scale as Step.At.
-func Charts(steps []soak.Step, from, to float64) g.Node {
+func Charts(steps []guard.Step, from, to float64) g.Node {
 	t := Target{Steps: steps}
 	all := t.charts(&Report{From: from, To: to})
 	for i := range all {
@@ -129,7 +129,7 @@ func (a axis) y(v float64) float64 {
 
 // path draws each step as a horizontal line, because its value is an average over the step. Periods
 // without measurements appear as gaps.
-func (a axis) path(steps []soak.Step, f soak.Figure) string {
+func (a axis) path(steps []guard.Step, f guard.Figure) string {
 	var b strings.Builder
 	until := math.Inf(-1)
 	for _, s := range steps {
@@ -178,17 +178,17 @@ func formatOffset(s float64) string {
 	}
 	switch {
 	case s >= 3600 && math.Mod(s, 1800) == 0:
-		return sign + soak.FormatNumber(s/3600) + " h"
+		return sign + guard.FormatNumber(s/3600) + " h"
 	case s >= 60 && math.Mod(s, 30) == 0:
-		return sign + soak.FormatNumber(s/60) + " min"
+		return sign + guard.FormatNumber(s/60) + " min"
 	}
-	return sign + soak.FormatNumber(s) + " s"
+	return sign + guard.FormatNumber(s) + " s"
 }
 
 // ceiling rounds v up to a round number for the top of the y axis. Memory uses binary units.
-func ceiling(f soak.Figure, v float64) float64 {
+func ceiling(f guard.Figure, v float64) float64 {
 	unit := 1.0
-	if f == soak.MemoryInUse {
+	if f == guard.MemoryInUse {
 		for v/unit >= 1000 {
 			unit *= 1024
 		}

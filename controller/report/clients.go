@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/soak"
+	"github.com/mooring-dev/mooring/agent/api/guard"
 )
 
 // Impact indicates whether a fault affected servers or clients.
@@ -36,20 +36,20 @@ type observation struct {
 	pod   string
 	fault fault
 	// during overlaps the fault, and after follows it.
-	before, during, after []soak.Step
+	before, during, after []guard.Step
 	lasted                float64
 	// latest contains the metrics of the last step before the fault, even if another experiment
 	// distorted it.
-	latest soak.Figures
+	latest guard.Figures
 	// used is set if a statement or a remote client was seen during the fault or the minute before it.
 	used bool
 }
 
-func (r *Report) observe(pod string, steps []soak.Step) *observation {
+func (r *Report) observe(pod string, steps []guard.Step) *observation {
 	o := &observation{pod: pod, fault: parseFault(r.Plan.Fault), lasted: r.Lasted}
 	for _, s := range steps {
 		if s.End() > -time.Minute.Seconds() && s.At < max(r.Lasted, 0.001) {
-			o.used = o.used || s.Figures[soak.Rate] > 0 || s.Figures[soak.RemoteClients] > 0
+			o.used = o.used || s.Figures[guard.Rate] > 0 || s.Figures[guard.RemoteClients] > 0
 		}
 		overlaps := func(x Other) bool { return x.From.Before(r.at(s.End())) && x.To.After(r.at(s.At)) }
 		switch {
@@ -69,7 +69,7 @@ func (r *Report) observe(pod string, steps []soak.Step) *observation {
 }
 
 // extremes returns the lowest and highest value of a metric. known is false if no step has it.
-func extremes(steps []soak.Step, f soak.Figure) (low, high float64, known bool) {
+func extremes(steps []guard.Step, f guard.Figure) (low, high float64, known bool) {
 	low = math.Inf(1)
 	for _, s := range steps {
 		if v, ok := s.Figures[f]; ok {
@@ -80,10 +80,10 @@ func extremes(steps []soak.Step, f soak.Figure) (low, high float64, known bool) 
 }
 
 // limit returns the highest normal value of a network metric. known is false without a baseline.
-func (o *observation) limit(f soak.Figure) (limit float64, known bool) {
+func (o *observation) limit(f guard.Figure) (limit float64, known bool) {
 	_, high, known := extremes(o.before, f)
 	switch {
-	case f != soak.RoundTrip:
+	case f != guard.RoundTrip:
 		return 1.5*high + 0.25, known // tolerates two stray events in a step
 	case o.fault.kind == "net-delay":
 		return high + max(o.fault.delay/2, 0.001), known
@@ -92,14 +92,14 @@ func (o *observation) limit(f soak.Figure) (limit float64, known bool) {
 }
 
 // rose describes how a metric changed, from its baseline to the worst step of the whole outage.
-func (o *observation) rose(f soak.Figure) string {
+func (o *observation) rose(f guard.Figure) string {
 	limit, _ := o.limit(f)
-	_, worst, _ := extremes(o.outage(func(s *soak.Step) bool { return s.Figures[f] > limit }), f)
-	return fmt.Sprintf("%s on %s rose from %s to %s", figureTitle(f), o.pod, f.Text(average(o.before)), f.Text(soak.Figures{f: worst}))
+	_, worst, _ := extremes(o.outage(func(s *guard.Step) bool { return s.Figures[f] > limit }), f)
+	return fmt.Sprintf("%s on %s rose from %s to %s", figureTitle(f), o.pod, f.Text(average(o.before)), f.Text(guard.Figures{f: worst}))
 }
 
 // abnormal returns the first of the given metrics that exceeds its limit in any step.
-func (o *observation) abnormal(steps []soak.Step, figures ...soak.Figure) (soak.Figure, bool) {
+func (o *observation) abnormal(steps []guard.Step, figures ...guard.Figure) (guard.Figure, bool) {
 	for _, f := range figures {
 		limit, known := o.limit(f)
 		if _, high, _ := extremes(steps, f); known && high > limit {
@@ -110,7 +110,7 @@ func (o *observation) abnormal(steps []soak.Step, figures ...soak.Figure) (soak.
 }
 
 func (o *observation) killed() bool {
-	return slices.ContainsFunc(o.during, func(s soak.Step) bool { return s.OOMKills > 0 })
+	return slices.ContainsFunc(o.during, func(s guard.Step) bool { return s.OOMKills > 0 })
 }
 
 // stallSeconds is how much longer than in the baseline a statement must run to count as stalled.
@@ -119,8 +119,8 @@ const stallSeconds = 5
 // stalled describes a statement that ran unusually long, or is empty. A few blocked statements, such as
 // commits that wait for a synchronous replica, change neither the rate nor the p99 of a read-heavy workload.
 func (o *observation) stalled() string {
-	_, usual, _ := extremes(o.before, soak.OldestRunning)
-	if _, oldest, _ := extremes(o.during, soak.OldestRunning); oldest > usual+stallSeconds {
+	_, usual, _ := extremes(o.before, guard.OldestRunning)
+	if _, oldest, _ := extremes(o.during, guard.OldestRunning); oldest > usual+stallSeconds {
 		return fmt.Sprintf("a statement on %s ran for at least %.0f s, and may have been blocked by the fault", o.pod, math.Floor(oldest))
 	}
 	return ""
@@ -128,11 +128,11 @@ func (o *observation) stalled() string {
 
 // unmeasured explains why the statement metrics cannot show that clients were unaffected, or returns "".
 func (o *observation) unmeasured() string {
-	_, _, before := extremes(o.before, soak.Rate)
-	_, _, during := extremes(o.during, soak.Rate)
-	unread := func(s soak.Step) bool {
-		_, known := s.Figures[soak.Errors]
-		return !known && s.Figures[soak.Rate] > 0
+	_, _, before := extremes(o.before, guard.Rate)
+	_, _, during := extremes(o.during, guard.Rate)
+	unread := func(s guard.Step) bool {
+		_, known := s.Figures[guard.Errors]
+		return !known && s.Figures[guard.Rate] > 0
 	}
 	switch {
 	case !during:
@@ -154,10 +154,10 @@ func (o *observation) normal() normal {
 }
 
 // harm describes the impact on clients that the server's metrics show in a step, or returns "".
-func (o *observation) harm(n normal, s *soak.Step) string {
+func (o *observation) harm(n normal, s *guard.Step) string {
 	rate, timed := answeredRate(s.Figures)
 	errors, _ := s.Figures.LeastErrors()
-	exceeds := func(f soak.Figure) bool {
+	exceeds := func(f guard.Figure) bool {
 		limit, known := n.limits[f]
 		v, _ := s.Figures.Least(f)
 		return known && v > limit
@@ -165,14 +165,14 @@ func (o *observation) harm(n normal, s *soak.Step) string {
 	switch {
 	case s.Away || s.Restarts > 0:
 		return "the server in " + o.pod + " stopped or restarted"
-	case exceeds(soak.Errors) && errors > 1.5*n.failing*rate:
-		for _, other := range o.outage(func(s *soak.Step) bool { return !n.contains(s) }) {
+	case exceeds(guard.Errors) && errors > 1.5*n.failing*rate:
+		for _, other := range o.outage(func(s *guard.Step) bool { return !n.contains(s) }) {
 			seen, _ := other.Figures.LeastErrors()
 			errors = max(errors, seen)
 		}
-		return fmt.Sprintf("%s on %s rose to %s", figureTitle(soak.Errors), o.pod, soak.FormatNumber(errors))
-	case exceeds(soak.P99):
-		return o.rose(soak.P99)
+		return fmt.Sprintf("%s on %s rose to %s", figureTitle(guard.Errors), o.pod, guard.FormatNumber(errors))
+	case exceeds(guard.P99):
+		return o.rose(guard.P99)
 	case timed && rate < n.rate:
 		return o.fell(n)
 	}
@@ -194,10 +194,10 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 	if disturbed && o.stopped(n) {
 		return impactf(Affected, "%s", o.worstHarm(n))
 	}
-	if f, ok := o.abnormal(o.during, soak.RoundTrip, soak.Retransmissions); ok {
+	if f, ok := o.abnormal(o.during, guard.RoundTrip, guard.Retransmissions); ok {
 		return impactf(Affected, "%s", o.rose(f))
 	}
-	failure, failed := o.abnormal(o.during, soak.FailedConnects, soak.Resets)
+	failure, failed := o.abnormal(o.during, guard.FailedConnects, guard.Resets)
 	if o.used {
 		if failed && !o.fault.selective {
 			return impactf(Affected, "%s", o.rose(failure))
@@ -212,7 +212,7 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 	if why := o.unmeasured(); why != "" {
 		return impactf(ImpactUnknown, "%s", why)
 	}
-	_, _, polled := extremes(o.during, soak.RemoteClients)
+	_, _, polled := extremes(o.during, guard.RemoteClients)
 	switch {
 	case failed:
 		return impactf(ImpactUnknown, "%s, but it is unknown whose connections they were", o.rose(failure))
@@ -234,9 +234,9 @@ func (o *observation) doubt(t *Target) string {
 		return why
 	}
 	before, during := average(o.before), average(o.during)
-	waited := func(w soak.Figure) bool { return during[soak.Waiting+w] > before[soak.Waiting+w]+0.05 }
+	waited := func(w guard.Figure) bool { return during[guard.Waiting+w] > before[guard.Waiting+w]+0.05 }
 	switch {
-	case before[soak.Rate] == 0 || during[soak.Rate] == 0:
+	case before[guard.Rate] == 0 || during[guard.Rate] == 0:
 		return "the clients of " + o.pod + " sent too few statements to compare"
 	case o.killed():
 		return "the kernel killed processes of " + o.pod + ", so clients may have lost their connections"
@@ -247,15 +247,15 @@ func (o *observation) doubt(t *Target) string {
 	case !o.fault.needsRoundTrip():
 		return ""
 	}
-	low, _, baseline := extremes(o.before, soak.RoundTrip)
-	_, _, measured := extremes(o.during, soak.RoundTrip)
+	low, _, baseline := extremes(o.before, guard.RoundTrip)
+	_, _, measured := extremes(o.during, guard.RoundTrip)
 	if !baseline || !measured {
 		return "the round-trip time to the clients of " + o.pod + " was not measured both before and during the fault"
 	}
 	if o.fault.someClients {
 		low = 0 // the baseline is that of the slowest client, which the fault may not include
 	}
-	if limit, _ := o.limit(soak.RoundTrip); o.fault.kind == "net-delay" && low+o.fault.delay <= limit {
+	if limit, _ := o.limit(guard.RoundTrip); o.fault.kind == "net-delay" && low+o.fault.delay <= limit {
 		return "the delay is smaller than the normal variation of the round-trip time on " + o.pod
 	}
 	return ""
@@ -266,12 +266,12 @@ func (o *observation) doubt(t *Target) string {
 // sustained change counts.
 func (o *observation) ofBystander() clientImpact {
 	n := o.normal()
-	if limit, known := n.limits[soak.P99]; known && o.fault.kind == "net-delay" {
+	if limit, known := n.limits[guard.P99]; known && o.fault.kind == "net-delay" {
 		// A statement that waits for the target takes at least as long as the delay.
-		n.limits[soak.P99] = max(limit, o.fault.delay/2)
+		n.limits[guard.P99] = max(limit, o.fault.delay/2)
 	}
 	// After an earlier experiment, the baseline can be minutes old and from a different load.
-	rate, timed := o.latest[soak.Rate]
+	rate, timed := o.latest[guard.Rate]
 	stale := timed && rate < n.rate
 	if stale {
 		n.rate = 0
@@ -326,10 +326,10 @@ func (r *Report) judgeClients(t *Target) {
 		return
 	}
 	t.Recovery.State = Recovered
-	_, usualOldest, _ := extremes(o.before, soak.OldestRunning)
+	_, usualOldest, _ := extremes(o.before, guard.OldestRunning)
 	for _, s := range slices.Concat(o.during, o.after) {
-		_, still := o.abnormal([]soak.Step{s}, soak.RoundTrip, soak.Retransmissions, soak.FailedConnects, soak.Resets, soak.Abandoned)
-		if still || s.Figures[soak.OldestRunning] > usualOldest+stallSeconds {
+		_, still := o.abnormal([]guard.Step{s}, guard.RoundTrip, guard.Retransmissions, guard.FailedConnects, guard.Resets, guard.Abandoned)
+		if still || s.Figures[guard.OldestRunning] > usualOldest+stallSeconds {
 			t.Recovery.Seconds = max(t.Recovery.Seconds, round(s.End()-r.Lasted))
 		} else if s.At >= r.Lasted {
 			return

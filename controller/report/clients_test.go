@@ -9,34 +9,34 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/soak"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/chaos"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
-func busyFigures() soak.Figures {
-	return soak.Figures{soak.Rate: 8, soak.P99: 0.01, soak.Errors: 0, soak.Connections: 8, soak.RemoteClients: 8, soak.RoundTrip: 0.015, soak.Retransmissions: 0, soak.Resets: 0, soak.FailedConnects: 0}
+func busyFigures() guard.Figures {
+	return guard.Figures{guard.Rate: 8, guard.P99: 0.01, guard.Errors: 0, guard.Connections: 8, guard.RemoteClients: 8, guard.RoundTrip: 0.015, guard.Retransmissions: 0, guard.Resets: 0, guard.FailedConnects: 0}
 }
 
-func unusedFigures() soak.Figures {
-	return soak.Figures{soak.Rate: 0, soak.Errors: 0, soak.Connections: 0, soak.RemoteClients: 0, soak.Retransmissions: 0, soak.Resets: 0, soak.FailedConnects: 0}
+func unusedFigures() guard.Figures {
+	return guard.Figures{guard.Rate: 0, guard.Errors: 0, guard.Connections: 0, guard.RemoteClients: 0, guard.Retransmissions: 0, guard.Resets: 0, guard.FailedConnects: 0}
 }
 
 // history has the normal figures, overlaid with changed in the steps that start between from and to seconds after noon.
-func history(normal, changed soak.Figures, from, to int) Memory {
+func history(normal, changed guard.Figures, from, to int) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for at := -123; at < 100; at += 10 {
 		f := maps.Clone(normal)
 		if at >= from && at < to {
 			maps.Copy(f, changed)
 		}
-		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: soak.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
 
-func steady(f soak.Figures) Memory { return history(f, nil, 0, 0) }
+func steady(f guard.Figures) Memory { return history(f, nil, 0, 0) }
 
 // shortFault returns the report of a fault that lasted 20 seconds on one target.
 func shortFault(fault string, target Memory, beside []Other, others ...Memory) *Report {
@@ -50,19 +50,19 @@ func shortFault(fault string, target Memory, beside []Other, others ...Memory) *
 }
 
 func TestVerdictOfEveryFaultKind(t *testing.T) {
-	slowNetwork, lossy := soak.Figures{soak.RoundTrip: 0.526}, soak.Figures{soak.Retransmissions: 3}
-	slow, failing, stalled := soak.Figures{soak.P99: 0.5}, soak.Figures{soak.Errors: 2}, soak.Figures{soak.Rate: 0}
+	slowNetwork, lossy := guard.Figures{guard.RoundTrip: 0.526}, guard.Figures{guard.Retransmissions: 3}
+	slow, failing, stalled := guard.Figures{guard.P99: 0.5}, guard.Figures{guard.Errors: 2}, guard.Figures{guard.Rate: 0}
 	groups := []struct {
 		kinds string
 		// harm is how suffering clients show, and quiet is the impact if no figure changes.
-		harm  soak.Figures
+		harm  guard.Figures
 		quiet Impact
 	}{
 		{"net-delay net-duplicate", slowNetwork, Unaffected},
 		{"net-reorder net-bandwidth net-impair", slowNetwork, ImpactUnknown},
 		{"net-loss net-corrupt", lossy, ImpactUnknown},
-		{"net-refuse connection-flood port-occupied descriptor-exhaustion thread-limit", soak.Figures{soak.FailedConnects: 2}, ImpactUnknown},
-		{"net-reset process-kill", soak.Figures{soak.Resets: 1}, ImpactUnknown},
+		{"net-refuse connection-flood port-occupied descriptor-exhaustion thread-limit", guard.Figures{guard.FailedConnects: 2}, ImpactUnknown},
+		{"net-reset process-kill", guard.Figures{guard.Resets: 1}, ImpactUnknown},
 		{"statement-delay statement-error", nil, Affected},
 		{"cpu-burn cpu-throttle memory-load memory-pressure disk-delay disk-throttle query-burst", slow, Unaffected},
 		{"disk-fill disk-full disk-read-only", failing, Unaffected},
@@ -93,7 +93,7 @@ func TestVerdictOfEveryFaultKind(t *testing.T) {
 			require.Equal(t, outcomeOf[g.quiet], v.Outcome, v.Text)
 			require.Equal(t, Unaffected, v.Server)
 
-			v = shortFault(fault, steady(soak.Figures{soak.CPU: 1}), nil).Verdict
+			v = shortFault(fault, steady(guard.Figures{guard.CPU: 1}), nil).Verdict
 			require.Equal(t, "unknown", v.Outcome, v.Text)
 			require.NotEqual(t, Unaffected, v.Clients, v.Text)
 		})
@@ -112,7 +112,7 @@ func TestAnExperimentOnIdleDatabasesIsInconclusive(t *testing.T) {
 }
 
 func TestNetworkDelayAffectsClientsButNotTheServer(t *testing.T) {
-	r := shortFault("net-delay delay=500ms", history(busyFigures(), soak.Figures{soak.RoundTrip: 0.526}, -3, 20), nil)
+	r := shortFault("net-delay delay=500ms", history(busyFigures(), guard.Figures{guard.RoundTrip: 0.526}, -3, 20), nil)
 	require.Equal(t, "The servers were not affected. The clients recovered within 7 s after the fault ended. "+
 		"Clients were affected: client round-trip time on orders-1 rose from 15 ms to 526 ms.", r.Verdict.Text)
 	status := r.Status()
@@ -128,7 +128,7 @@ func TestNetworkDelayAffectsClientsButNotTheServer(t *testing.T) {
 }
 
 func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
-	without := func(figures ...soak.Figure) soak.Figures {
+	without := func(figures ...guard.Figure) guard.Figures {
 		f := busyFigures()
 		for _, name := range figures {
 			delete(f, name)
@@ -137,7 +137,7 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 	}
 	const delay = "net-delay delay=500ms"
 	busy, unused := steady(busyFigures()), steady(unusedFigures())
-	primary := func(changed soak.Figures, from, to int) []Memory {
+	primary := func(changed guard.Figures, from, to int) []Memory {
 		return []Memory{history(busyFigures(), changed, from, to)}
 	}
 	for name, c := range map[string]struct {
@@ -147,21 +147,21 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 		want   Impact
 		says   string
 	}{
-		"older agent":          {delay, steady(without(soak.RoundTrip, soak.RemoteClients, soak.Retransmissions)), nil, ImpactUnknown, "was not measured"},
-		"no baseline":          {delay, history(without(soak.RoundTrip), soak.Figures{soak.RoundTrip: 0.5}, -3, 20), nil, ImpactUnknown, "was not measured"},
-		"unread replies":       {delay, steady(without(soak.Errors)), nil, ImpactUnknown, "could not be read"},
-		"delay within noise":   {"net-delay delay=5ms", history(busyFigures(), soak.Figures{soak.RoundTrip: 0.04}, -60, -40), nil, ImpactUnknown, "normal variation"},
+		"older agent":          {delay, steady(without(guard.RoundTrip, guard.RemoteClients, guard.Retransmissions)), nil, ImpactUnknown, "was not measured"},
+		"no baseline":          {delay, history(without(guard.RoundTrip), guard.Figures{guard.RoundTrip: 0.5}, -3, 20), nil, ImpactUnknown, "was not measured"},
+		"unread replies":       {delay, steady(without(guard.Errors)), nil, ImpactUnknown, "could not be read"},
+		"delay within noise":   {"net-delay delay=5ms", history(busyFigures(), guard.Figures{guard.RoundTrip: 0.04}, -60, -40), nil, ImpactUnknown, "normal variation"},
 		"no clients at all":    {delay, unused, []Memory{unused}, ImpactUnknown, "no client traffic"},
-		"waiting for a CPU":    {"cpu-burn", history(busyFigures(), soak.Figures{soak.Waiting + "run-queue": 0.5}, 0, 20), nil, ImpactUnknown, "CPU"},
-		"replication is reset": {"net-reset replication", history(busyFigures(), soak.Figures{soak.Resets: 1}, 0, 20), nil, ImpactUnknown, "whose"},
+		"waiting for a CPU":    {"cpu-burn", history(busyFigures(), guard.Figures{guard.Waiting + "run-queue": 0.5}, 0, 20), nil, ImpactUnknown, "CPU"},
+		"replication is reset": {"net-reset replication", history(busyFigures(), guard.Figures{guard.Resets: 1}, 0, 20), nil, ImpactUnknown, "whose"},
 		"unused replica":       {delay, unused, []Memory{busy}, Unaffected, "orders-1 had no clients"},
-		"unused replica lags":  {delay, history(unusedFigures(), soak.Figures{soak.Lag: 9}, 0, 20), []Memory{busy}, Unaffected, "no clients"},
-		"replica used earlier": {delay, history(unusedFigures(), soak.Figures{soak.Rate: 1}, -110, -90), []Memory{busy}, Unaffected, "no clients"},
-		"replica used lately":  {delay, history(unusedFigures(), soak.Figures{soak.Rate: 0.1}, -30, -20), []Memory{busy}, ImpactUnknown, "too few"},
-		"primary busy earlier": {delay, unused, primary(soak.Figures{soak.Rate: 500}, -120, -40), Unaffected, "no clients"},
-		"noisy primary":        {delay, unused, primary(soak.Figures{soak.P99: 0.1}, -3, 20), Unaffected, "no clients"},
-		"synchronous replica":  {delay, unused, primary(soak.Figures{soak.P99: 0.51}, -3, 20), Affected, "p99 latency on orders-0"},
-		"primary slow briefly": {delay, unused, primary(soak.Figures{soak.P99: 0.51}, 0, 10), ImpactUnknown, "too briefly"},
+		"unused replica lags":  {delay, history(unusedFigures(), guard.Figures{guard.Lag: 9}, 0, 20), []Memory{busy}, Unaffected, "no clients"},
+		"replica used earlier": {delay, history(unusedFigures(), guard.Figures{guard.Rate: 1}, -110, -90), []Memory{busy}, Unaffected, "no clients"},
+		"replica used lately":  {delay, history(unusedFigures(), guard.Figures{guard.Rate: 0.1}, -30, -20), []Memory{busy}, ImpactUnknown, "too few"},
+		"primary busy earlier": {delay, unused, primary(guard.Figures{guard.Rate: 500}, -120, -40), Unaffected, "no clients"},
+		"noisy primary":        {delay, unused, primary(guard.Figures{guard.P99: 0.1}, -3, 20), Unaffected, "no clients"},
+		"synchronous replica":  {delay, unused, primary(guard.Figures{guard.P99: 0.51}, -3, 20), Affected, "p99 latency on orders-0"},
+		"primary slow briefly": {delay, unused, primary(guard.Figures{guard.P99: 0.51}, 0, 10), ImpactUnknown, "too briefly"},
 		"primary not measured": {delay, unused, []Memory{{Missing: "no agent"}}, ImpactUnknown, "orders-0"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -175,8 +175,8 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 
 func TestStalledStatementsAreNotUndisturbed(t *testing.T) {
 	busy := busyFigures()
-	busy[soak.OldestRunning] = 0.01
-	stalled, unused := history(busy, soak.Figures{soak.OldestRunning: 17.5}, 0, 20), steady(unusedFigures())
+	busy[guard.OldestRunning] = 0.01
+	stalled, unused := history(busy, guard.Figures{guard.OldestRunning: 17.5}, 0, 20), steady(unusedFigures())
 	for name, r := range map[string]*Report{
 		"primary of a frozen replica": shortFault("freeze", unused, nil, stalled),
 		"target":                      shortFault("disk-throttle", stalled, nil),
@@ -186,19 +186,19 @@ func TestStalledStatementsAreNotUndisturbed(t *testing.T) {
 		require.Contains(t, r.Verdict.Text, "ran for at least 17 s", name)
 	}
 
-	busy[soak.OldestRunning] = 15
-	v := shortFault("freeze", unused, nil, history(busy, soak.Figures{soak.OldestRunning: 17.5}, 0, 20)).Verdict
+	busy[guard.OldestRunning] = 15
+	v := shortFault("freeze", unused, nil, history(busy, guard.Figures{guard.OldestRunning: 17.5}, 0, 20)).Verdict
 	require.Equal(t, "undisturbed", v.Outcome, "long statements are normal here: %s", v.Text)
 
-	steps := soak.Steps(&agentpb.HistoryReply{Steps: []*agentpb.HistoryStep{
+	steps := guard.Steps(&agentpb.HistoryReply{Steps: []*agentpb.HistoryStep{
 		{Length: durationpb.New(10 * time.Second), Statements: true, OldestRunning: durationpb.New(8 * time.Second)},
 	}})
-	require.Equal(t, 8.0, steps[0].Figures[soak.OldestRunning])
+	require.Equal(t, 8.0, steps[0].Figures[guard.OldestRunning])
 }
 
 func TestSlowClientDoesNotHideTheDelayOfAnother(t *testing.T) {
 	distant := busyFigures()
-	distant[soak.RoundTrip] = 0.1
+	distant[guard.RoundTrip] = 0.1
 	for fault, want := range map[string]Impact{
 		"net-delay delay=50ms peers=10.0.0.8":    ImpactUnknown,
 		"net-delay delay=50ms with pods app=web": ImpactUnknown,
@@ -211,14 +211,14 @@ func TestSlowClientDoesNotHideTheDelayOfAnother(t *testing.T) {
 
 func TestHarmFromAnotherExperimentIsNotAttributed(t *testing.T) {
 	next := []Other{{Name: "next", From: noon.Add(21 * time.Second), To: noon.Add(41 * time.Second)}}
-	r := shortFault("net-delay delay=500ms", steady(unusedFigures()), next, history(busyFigures(), soak.Figures{soak.Rate: 1}, 15, 40))
+	r := shortFault("net-delay delay=500ms", steady(unusedFigures()), next, history(busyFigures(), guard.Figures{guard.Rate: 1}, 15, 40))
 	require.Equal(t, Unaffected, r.Verdict.Clients, r.Verdict.Text)
 }
 
 func TestARateThatFellBeforeTheFaultIsNotAttributed(t *testing.T) {
 	earlier := []Other{{Name: "earlier", From: noon.Add(-45 * time.Second), To: noon.Add(-35 * time.Second)}}
 	verdict := func(fell int) Verdict {
-		primary := history(busyFigures(), soak.Figures{soak.Rate: 1}, fell, 100)
+		primary := history(busyFigures(), guard.Figures{guard.Rate: 1}, fell, 100)
 		return shortFault("net-delay delay=500ms", steady(unusedFigures()), earlier, primary).Verdict
 	}
 	v := verdict(-45)
@@ -229,7 +229,7 @@ func TestARateThatFellBeforeTheFaultIsNotAttributed(t *testing.T) {
 }
 
 func TestRecoveryIsUnknownWhileTheNetworkStaysSlow(t *testing.T) {
-	v := shortFault("net-delay delay=500ms", history(busyFigures(), soak.Figures{soak.RoundTrip: 0.5}, 0, 999), nil).Verdict
+	v := shortFault("net-delay delay=500ms", history(busyFigures(), guard.Figures{guard.RoundTrip: 0.5}, 0, 999), nil).Verdict
 	require.Equal(t, "unknown", v.Outcome)
 	require.Equal(t, Affected, v.Clients)
 }
@@ -250,7 +250,7 @@ func TestReplicationConnectionsAreNotClients(t *testing.T) {
 		{Length: length, PeerTraffic: &agentpb.PeerTraffic{}},
 		{Length: length},
 	}}, []string{"10.0.0.2"})
-	require.Equal(t, soak.Figures{soak.RoundTrip: 0.002, soak.Retransmissions: 2, soak.RemoteClients: 5, soak.Resets: 0.5, soak.FailedConnects: 2}, steps[0].Figures)
+	require.Equal(t, guard.Figures{guard.RoundTrip: 0.002, guard.Retransmissions: 2, guard.RemoteClients: 5, guard.Resets: 0.5, guard.FailedConnects: 2}, steps[0].Figures)
 	require.Empty(t, steps[1].Figures, "not polled")
 	require.Empty(t, steps[2].Figures, "older agent")
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // Role is the replication role that a server reported to active probes.
@@ -84,7 +84,7 @@ func (f *Found) value(c *Canary, how string) string {
 	case *f.Seconds == 0:
 		return "0 s"
 	}
-	return how + " " + soak.FormatSeconds(*f.Seconds)
+	return how + " " + guard.FormatSeconds(*f.Seconds)
 }
 
 // Member is an instance of a database cluster.
@@ -127,7 +127,7 @@ type activity struct {
 }
 
 // newMember converts an instance's history to the report's time.
-func (r *Report) newMember(m Bystander, steps []soak.Step) Member {
+func (r *Report) newMember(m Bystander, steps []guard.Step) Member {
 	x := Member{Pod: m.Pod, Node: m.Node, Missing: clip(m.Missing), cluster: m.Cluster, shard: m.Shard}
 	x.probed, x.probeFailure, x.inGroup = m.Probed, m.ProbeFailure, m.InGroup
 	for _, t := range m.Roles[:min(maxEvents, len(m.Roles))] {
@@ -138,7 +138,7 @@ func (r *Report) newMember(m Bystander, steps []soak.Step) Member {
 		x.Roles = append(x.Roles, s)
 	}
 	slices.SortStableFunc(x.Roles, func(a, b RoleStep) int { return cmp.Compare(a.At, b.At) })
-	measured := func(f soak.Figures, name soak.Figure) float64 {
+	measured := func(f guard.Figures, name guard.Figure) float64 {
 		if v, ok := f[name]; ok {
 			return v
 		}
@@ -150,8 +150,8 @@ func (r *Report) newMember(m Bystander, steps []soak.Step) Member {
 			rate = -1
 		}
 		x.steps = append(x.steps, activity{
-			span: span{s.At, s.End()}, rate: rate, lag: measured(s.Figures, soak.Lag),
-			oldest: s.Figures[soak.OldestRunning], abandoned: s.Figures[soak.Abandoned], p99: s.Figures[soak.P99],
+			span: span{s.At, s.End()}, rate: rate, lag: measured(s.Figures, guard.Lag),
+			oldest: s.Figures[guard.OldestRunning], abandoned: s.Figures[guard.Abandoned], p99: s.Figures[guard.P99],
 		})
 	}
 	return x
@@ -281,7 +281,7 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 		text = fmt.Sprintf("statements on the primary were blocked for a period starting at %s", from)
 	}
 	if least > 0 {
-		text = fmt.Sprintf("no primary responded from %s, for at least %s", from, soak.FormatSeconds(least))
+		text = fmt.Sprintf("no primary responded from %s, for at least %s", from, guard.FormatSeconds(least))
 	}
 	if before, after := c.primary(r, since), c.primary(r, r.To); before != "" {
 		text += fmt.Sprintf("; the primary was %s before and %s afterwards", before, after)
@@ -343,11 +343,11 @@ func (c *Cluster) withoutAnswers(r *Report) Found {
 	case stood == 0 && len(c.Members) > 1:
 		return Found{Text: c.whyNoPrimary()} // replicas may have answered
 	case stood == 0:
-		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + soak.FormatSeconds(step)}
+		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + guard.FormatSeconds(step)}
 	case until >= r.To:
 		return Found{Text: fmt.Sprintf("the outage was still in progress when the report was created; almost no statements were answered after %s", r.at(since).UTC().Format(time.TimeOnly))}
 	}
-	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", soak.FormatSeconds(step), r.at(since).UTC().Format(time.TimeOnly))}
+	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", guard.FormatSeconds(step), r.at(since).UTC().Format(time.TimeOnly))}
 }
 
 // estimateDataLoss estimates the RPO from the replication lag of promoted replicas.
@@ -414,7 +414,7 @@ func (c *Cluster) lagAtPromotion(r *Report, heir *Member, took RoleStep) Found {
 	}
 	before := round(change - known.to)
 	return Found{Seconds: &known.lag, Resolution: before,
-		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, soak.FormatSeconds(known.lag), soak.FormatSeconds(before))}
+		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, guard.FormatSeconds(known.lag), guard.FormatSeconds(before))}
 }
 
 // without subtracts the intervals in cut from those in all.

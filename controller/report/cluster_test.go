@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // went is what an agent remembers of an instance that answered so many statements a second, and
@@ -15,14 +15,14 @@ import (
 func went(usual float64, from, to int, other float64, roles ...any) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour), Roles: turns(roles...)}
 	for at := -120; at < 120; at += 10 {
-		f := soak.Figures{soak.Rate: usual}
+		f := guard.Figures{guard.Rate: usual}
 		if at >= from && at < to {
-			f[soak.Rate] = other
+			f[guard.Rate] = other
 		}
 		if at < 0 && len(roles) > 1 && roles[1] == Replica {
-			f[soak.Lag] = 0.2
+			f[guard.Lag] = 0.2
 		}
-		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: soak.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

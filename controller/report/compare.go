@@ -9,7 +9,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/soak"
+	"github.com/mooring-dev/mooring/agent/api/guard"
 )
 
 // Table compares reports. Each row has a name, followed by one cell per report. For a report with
@@ -26,7 +26,7 @@ func Table(all ...*Report) [][]string {
 			}
 			return r.Began.UTC().Format("2006-01-02 15:04:05Z")
 		}},
-		{"duration", func(r *Report) string { return soak.FormatSeconds(r.Lasted) }},
+		{"duration", func(r *Report) string { return guard.FormatSeconds(r.Lasted) }},
 		{"targets", func(r *Report) string { return strconv.Itoa(len(r.Targets)) }},
 		{"hits", func(r *Report) string { return fmt.Sprint(r.Hits) }},
 		{"outcome", func(r *Report) string { return r.Verdict.Outcome }},
@@ -35,14 +35,14 @@ func Table(all ...*Report) [][]string {
 		{"recovery", (*Report).worstRecovery},
 		{"recovery time (RTO)", func(r *Report) string { return r.worstOf(recoveryTime).value(r.Canary, "at most") }},
 		{"data-loss window (RPO)", func(r *Report) string { return r.worstOf(dataLoss).value(r.Canary, "about") }},
-		{"statements per second", func(r *Report) string { return r.worst(soak.Rate, false) }},
-		{"p99 latency", func(r *Report) string { return r.worst(soak.P99, true) }},
-		{"errors per second", func(r *Report) string { return r.worst(soak.Errors, true) }},
-		{figureTitle(soak.RoundTrip), func(r *Report) string { return r.worst(soak.RoundTrip, true) }},
-		{figureTitle(soak.Retransmissions), func(r *Report) string { return r.worst(soak.Retransmissions, true) }},
-		{figureTitle(soak.Resets), func(r *Report) string { return r.worst(soak.Resets, true) }},
-		{figureTitle(soak.FailedConnects), func(r *Report) string { return r.worst(soak.FailedConnects, true) }},
-		{"replication lag", func(r *Report) string { return r.worst(soak.Lag, true) }},
+		{"statements per second", func(r *Report) string { return r.worst(guard.Rate, false) }},
+		{"p99 latency", func(r *Report) string { return r.worst(guard.P99, true) }},
+		{"errors per second", func(r *Report) string { return r.worst(guard.Errors, true) }},
+		{figureTitle(guard.RoundTrip), func(r *Report) string { return r.worst(guard.RoundTrip, true) }},
+		{figureTitle(guard.Retransmissions), func(r *Report) string { return r.worst(guard.Retransmissions, true) }},
+		{figureTitle(guard.Resets), func(r *Report) string { return r.worst(guard.Resets, true) }},
+		{figureTitle(guard.FailedConnects), func(r *Report) string { return r.worst(guard.FailedConnects, true) }},
+		{"replication lag", func(r *Report) string { return r.worst(guard.Lag, true) }},
 	}
 	var out [][]string
 	for _, l := range lines {
@@ -57,8 +57,8 @@ func Table(all ...*Report) [][]string {
 
 // worst formats a metric before and during the fault, for the most affected target. up is true if higher
 // values are worse.
-func (r *Report) worst(f soak.Figure, up bool) string {
-	if f == soak.Errors && slices.ContainsFunc(r.Targets, func(t Target) bool { return t.ErrorsUnknown != "" }) {
+func (r *Report) worst(f guard.Figure, up bool) string {
+	if f == guard.Errors && slices.ContainsFunc(r.Targets, func(t Target) bool { return t.ErrorsUnknown != "" }) {
 		return "unknown"
 	}
 	t := r.mostAffected(f, up)
@@ -67,13 +67,13 @@ func (r *Report) worst(f soak.Figure, up bool) string {
 	}
 	text := f.Text(t.Before) + " → " + f.Text(t.During)
 	if before := t.Before[f]; before > 0 {
-		text += fmt.Sprintf(" (×%s)", soak.FormatNumber(t.During[f]/before))
+		text += fmt.Sprintf(" (×%s)", guard.FormatNumber(t.During[f]/before))
 	}
 	return text
 }
 
 // mostAffected returns the target on which a metric worsened most, or nil if it was not measured on any.
-func (r *Report) mostAffected(f soak.Figure, up bool) *Target {
+func (r *Report) mostAffected(f guard.Figure, up bool) *Target {
 	var worst *Target
 	hurt := 0.0
 	for i := range r.Targets {
@@ -105,7 +105,7 @@ func Beside(name, other string, one, two *Report) g.Node {
 		var both []curve
 		for i, r := range []*Report{one, two} {
 			own := curve{name: []string{name, other}[i], of: f}
-			if t := r.mostAffected(f, f != soak.Rate); t != nil {
+			if t := r.mostAffected(f, f != guard.Rate); t != nil {
 				own.steps = t.Steps
 			}
 			both = append(both, own)

@@ -10,14 +10,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/mooring-dev/mooring/cmd/test/compat"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // The JSON file in a report archive has the same content, so these tests cover it too.
 func TestCompatStoredReports(t *testing.T) {
-	compat.Fixture(t, "experiment", func(t *testing.T, dir string) {
-		r := compat.Filled[Report]()
+	contract.Fixture(t, "experiment", func(t *testing.T, dir string) {
+		r := contract.Filled[Report]()
 		r.Version = version
 		_, data, err := r.Pack()
 		require.NoError(t, err)
@@ -25,11 +25,11 @@ func TestCompatStoredReports(t *testing.T) {
 	}, func(t *testing.T, dir string) {
 		r := compatReport(t, compatLoad(t, filepath.Join(dir, "experiment")))
 		require.Equal(t, "Pod", r.Targets[0].Pod)
-		require.Equal(t, compat.Time, r.Began)
+		require.Equal(t, contract.Time, r.Began)
 	})
 
-	compat.Fixture(t, "workflow", func(t *testing.T, dir string) {
-		d := compat.Filled[Drill]()
+	contract.Fixture(t, "workflow", func(t *testing.T, dir string) {
+		d := contract.Filled[Drill]()
 		d.Version = version
 		data, err := d.Pack()
 		require.NoError(t, err)
@@ -46,7 +46,7 @@ func TestCompatStoredReports(t *testing.T) {
 
 // The fixture has an experiment with its canary's status, and its report. Unlike filled values, they are consistent.
 func TestCompatFailover(t *testing.T) {
-	compat.Fixture(t, "failover", func(t *testing.T, dir string) {
+	contract.Fixture(t, "failover", func(t *testing.T, dir string) {
 		e := failover()
 		splitBrain(e)
 		r := reportWith(e, slowed(0))
@@ -62,7 +62,7 @@ func TestCompatFailover(t *testing.T) {
 		require.NoError(t, err)
 		e := &v1alpha1.ChaosExperiment{}
 		require.NoError(t, yaml.UnmarshalStrict(stored, e))
-		compat.Whole(t, stored, e)
+		contract.Whole(t, stored, e)
 		require.Equal(t, e.Status.Verdict.Canary, CanaryOf(e).Result)
 
 		r := compatReport(t, data)
@@ -74,7 +74,7 @@ func TestCompatFailover(t *testing.T) {
 
 func TestCompatReportOfARealExperiment(t *testing.T) {
 	var stored corev1.ConfigMap
-	require.NoError(t, yaml.UnmarshalStrict(compat.Read(t, "testdata/release-v0.3.0", "configmap.yaml"), &stored))
+	require.NoError(t, yaml.UnmarshalStrict(contract.Read(t, "testdata/release-v0.3.0", "configmap.yaml"), &stored))
 	r := compatReport(t, stored.BinaryData)
 	require.Equal(t, "net-delay-wwd7m", r.Name)
 	require.Equal(t, "pay-1", r.Targets[0].Pod)
@@ -82,7 +82,7 @@ func TestCompatReportOfARealExperiment(t *testing.T) {
 
 func TestCompatReportsOfARealDrill(t *testing.T) {
 	var stored corev1.ConfigMapList
-	require.NoError(t, yaml.UnmarshalStrict(compat.Read(t, "testdata/release-v0.8.0", "configmaps.yaml"), &stored))
+	require.NoError(t, yaml.UnmarshalStrict(contract.Read(t, "testdata/release-v0.8.0", "configmaps.yaml"), &stored))
 	require.Len(t, stored.Items, 2)
 
 	d, err := ReadDrill(stored.Items[0].BinaryData)
@@ -106,7 +106,7 @@ func compatReport(t *testing.T, data map[string][]byte) *Report {
 func compatWhole(t *testing.T, data map[string][]byte, loaded any) {
 	text, err := Unpack(data, JSONKey)
 	require.NoError(t, err)
-	compat.Whole(t, text, loaded)
+	contract.Whole(t, text, loaded)
 	page, err := Unpack(data, HTMLKey)
 	require.NoError(t, err)
 	require.Contains(t, string(page), "</html>")
@@ -116,7 +116,7 @@ func compatWhole(t *testing.T, data map[string][]byte, loaded any) {
 func compatStore(t *testing.T, dir string, data map[string][]byte) {
 	require.NoError(t, os.Mkdir(dir, 0o755))
 	for key, value := range data {
-		compat.Write(t, dir, key, value)
+		contract.Write(t, dir, key, value)
 	}
 }
 
@@ -125,7 +125,7 @@ func compatLoad(t *testing.T, dir string) map[string][]byte {
 	require.NoError(t, err)
 	data := map[string][]byte{}
 	for _, e := range entries {
-		data[e.Name()] = compat.Read(t, dir, e.Name())
+		data[e.Name()] = contract.Read(t, dir, e.Name())
 	}
 	return data
 }

@@ -3,7 +3,7 @@ package report
 import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // ContainerExited is the reason of the CutShort condition if each fault that ended early did so with its container.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/soak"
+	"github.com/mooring-dev/mooring/agent/api/guard"
 )
 
 // Failover is a change of a shard's primary after the fault started.
@@ -64,6 +64,6 @@ func (t *Target) wasDeposed(r *Report, m *Memory) bool {
 }
 
 func deposed(t *Target, _ *Report) *Finding {
-	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.changed(soak.Rate, soak.Connections),
+	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.changed(guard.Rate, guard.Connections),
 		"compare the recovery time (RTO) and the data loss (RPO) of its shard with your objectives"}
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/controller/browsing"
+	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
 )
 
 func TestInspectionInABrowser(t *testing.T) {
@@ -21,7 +21,7 @@ func TestInspectionInABrowser(t *testing.T) {
 		Width  int
 		Target string
 	}
-	browsing.Measure(t, page.String(), 390,
+	browser.Measure(t, page.String(), 390,
 		`({width: d.documentElement.scrollWidth, target: all(all("a")[0].getAttribute("href"))[0].textContent})`, &got)
 	require.Equal(t, 390, got.Width, "the page fits on a phone")
 	require.Contains(t, got.Target, "0 of 100")

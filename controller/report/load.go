@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
-func loadOf(class state.WaitClass) soak.Figure { return soak.Load + soak.Figure(class) }
+func loadOf(class state.WaitClass) guard.Figure { return guard.Load + guard.Figure(class) }
 
-func loadFigures() (all []soak.Figure) {
+func loadFigures() (all []guard.Figure) {
 	for _, class := range state.WaitClasses() {
 		all = append(all, loadOf(class))
 	}
@@ -21,17 +21,17 @@ func loadFigures() (all []soak.Figure) {
 
 // loadChart stacks the wait classes. It has no lines if the agent did not split any time.
 func (t *Target) loadChart(a axis, lasted float64) chart {
-	totals := make([]soak.Step, len(t.Steps))
+	totals := make([]guard.Step, len(t.Steps))
 	for i, s := range t.Steps {
-		totals[i] = soak.Step{At: s.At, Seconds: s.Seconds, Figures: soak.Figures{soak.Load: 0}}
+		totals[i] = guard.Step{At: s.At, Seconds: s.Seconds, Figures: guard.Figures{guard.Load: 0}}
 		for _, f := range loadFigures() {
-			totals[i].Figures[soak.Load] += s.Figures[f]
+			totals[i].Figures[guard.Load] += s.Figures[f]
 		}
-		a.top = max(a.top, totals[i].Figures[soak.Load])
+		a.top = max(a.top, totals[i].Figures[guard.Load])
 	}
-	d := a.chart("Load by wait class", lasted, curve{of: soak.Load, steps: totals})
+	d := a.chart("Load by wait class", lasted, curve{of: guard.Load, steps: totals})
 	d.Label, d.Lines = strings.Join(t.changed(loadFigures()...), "; "), nil
-	a.top = ceiling(soak.Load, a.top)
+	a.top = ceiling(guard.Load, a.top)
 	for i, area := range (Plot{a}).Stack(t.Steps, loadFigures()) {
 		if class := state.WaitClasses()[i]; area != "" {
 			d.Lines = append(d.Lines, line{class.Label(), "area " + string(class), area})
@@ -45,8 +45,8 @@ var loadAdvice = map[state.WaitClass]string{
 	state.WaitCPU:      "find the statements that use the CPU with `kubectl mooring top`",
 	state.WaitRunQueue: "raise the CPU limit, give the instance dedicated CPU cores, or reduce the number of active connections",
 	state.WaitQueued:   "find the statements that occupy the server's threads with `kubectl mooring top`",
-	state.WaitDisk:     waits[soak.Waiting+"io"][1],
-	state.WaitClient:   waits[soak.Waiting+"client"][1],
+	state.WaitDisk:     waits[guard.Waiting+"io"][1],
+	state.WaitClient:   waits[guard.Waiting+"client"][1],
 	state.WaitAsleep:   "check for lock waits and synchronous replication, and for a slow log flush",
 }
 
@@ -54,12 +54,12 @@ var loadAdvice = map[state.WaitClass]string{
 // fault. It returns false if no class does, or if that time is unattributed.
 func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 	figures := t.underFault()
-	if t.Before[soak.Rate] <= 0 || figures[soak.Rate] <= 0 {
+	if t.Before[guard.Rate] <= 0 || figures[guard.Rate] <= 0 {
 		return false
 	}
 	before, during := t.Before.Interval(), figures.Interval()
 	added := func(class state.WaitClass) float64 {
-		return max(0, during.Waits().Of(class).Seconds()/figures[soak.Rate]-before.Waits().Of(class).Seconds()/t.Before[soak.Rate])
+		return max(0, during.Waits().Of(class).Seconds()/figures[guard.Rate]-before.Waits().Of(class).Seconds()/t.Before[guard.Rate])
 	}
 	var total float64
 	for _, class := range state.WaitClasses() {
@@ -76,7 +76,7 @@ func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 	f.Evidence = append(f.Evidence, evidence)
 	// Prefer a more specific cause. Sessions also sleep or queue while they wait for a task that lacks a
 	// resource, and run-queue time includes throttling.
-	grew := func(w soak.Figure) bool { return figures[soak.Waiting+w] > t.Before[soak.Waiting+w]+0.05 }
+	grew := func(w guard.Figure) bool { return figures[guard.Waiting+w] > t.Before[guard.Waiting+w]+0.05 }
 	throttled := during.Throttled() && during.ThrottledTime > before.ThrottledTime
 	advice, known := loadAdvice[class]
 	if !known || grew("memory") || class == state.WaitRunQueue && throttled ||
@@ -91,9 +91,9 @@ func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 }
 
 func statementsAbandoned(t *Target, _ *Report) *Finding {
-	if max(t.underFault()[soak.Abandoned], t.After[soak.Abandoned]) <= 1.5*t.Before[soak.Abandoned] {
+	if max(t.underFault()[guard.Abandoned], t.After[guard.Abandoned]) <= 1.5*t.Before[guard.Abandoned] {
 		return nil
 	}
-	return &Finding{warning, "Clients gave up on statements", t.changed(soak.Abandoned),
+	return &Finding{warning, "Clients gave up on statements", t.changed(guard.Abandoned),
 		"set a statement timeout on the server below that of the clients, and check that a retry cannot repeat a write"}
 }

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/soak"
+	"github.com/mooring-dev/mooring/agent/api/guard"
 )
 
 // An agent's steps do not start and end with a fault. A step that also covers other time shows less than the whole harm.
@@ -21,7 +21,7 @@ const (
 )
 
 // within reports whether a step describes only the time of a fault.
-func within(s *soak.Step, lasted float64) bool {
+func within(s *guard.Step, lasted float64) bool {
 	if s.Away {
 		return s.At < max(lasted, 0.001) // the instance was absent in every part of the step
 	}
@@ -29,14 +29,14 @@ func within(s *soak.Step, lasted float64) bool {
 }
 
 // answeredRate returns the statements per second whose reply reached a client.
-func answeredRate(f soak.Figures) (rate float64, known bool) {
-	rate, known = f[soak.Rate]
-	return max(0, rate-f[soak.Abandoned]), known
+func answeredRate(f guard.Figures) (rate float64, known bool) {
+	rate, known = f[guard.Rate]
+	return max(0, rate-f[guard.Abandoned]), known
 }
 
 // measureDuring sets the averages of the steps that overlap the fault. later are the steps after them.
-func (t *Target) measureDuring(r *Report, overlapping, later []soak.Step) {
-	var inside []soak.Step
+func (t *Target) measureDuring(r *Report, overlapping, later []guard.Step) {
+	var inside []guard.Step
 	for _, s := range overlapping {
 		if within(&s, r.Lasted) {
 			s.Figures = t.withoutStaleFigures(s.Figures)
@@ -51,36 +51,36 @@ func (t *Target) measureDuring(r *Report, overlapping, later []soak.Step) {
 
 	// A server that is cut off learns of its lag only afterwards.
 	for _, s := range slices.Concat(overlapping, later) {
-		lagAtEnd := s.Figures[soak.Lag] - max(0, s.End()-r.Lasted)
-		_, seen, _ := extremes(inside, soak.Lag)
-		if usual := t.Before[soak.Lag] + 1; seen <= usual && lagAtEnd > usual+s.Seconds {
-			delete(t.During, soak.Lag)
+		lagAtEnd := s.Figures[guard.Lag] - max(0, s.End()-r.Lasted)
+		_, seen, _ := extremes(inside, guard.Lag)
+		if usual := t.Before[guard.Lag] + 1; seen <= usual && lagAtEnd > usual+s.Seconds {
+			delete(t.During, guard.Lag)
 		}
 	}
 }
 
 // withoutStaleFigures omits the good latencies of a step in which nothing was answered. They are those of probes, or
 // of the time before.
-func (t *Target) withoutStaleFigures(f soak.Figures) soak.Figures {
+func (t *Target) withoutStaleFigures(f guard.Figures) guard.Figures {
 	rate, known := answeredRate(f)
-	if usual := t.Before[soak.Rate]; !known || usual < 1 || rate >= stalledShare*usual {
+	if usual := t.Before[guard.Rate]; !known || usual < 1 || rate >= stalledShare*usual {
 		return f
 	}
 
 	f = maps.Clone(f)
-	for _, latency := range []soak.Figure{soak.P50, soak.P99, soak.RoundTrip} {
+	for _, latency := range []guard.Figure{guard.P50, guard.P99, guard.RoundTrip} {
 		if f[latency] <= 1.5*t.Before[latency] {
 			delete(f, latency)
 		}
 	}
-	if f[soak.Lag] <= t.Before[soak.Lag] {
-		delete(f, soak.Lag)
+	if f[guard.Lag] <= t.Before[guard.Lag] {
+		delete(f, guard.Lag)
 	}
 	return f
 }
 
 // underFault returns the averages that show the fault's effect best. Those of a short fault understate it.
-func (t *Target) underFault() soak.Figures {
+func (t *Target) underFault() guard.Figures {
 	if t.around != nil {
 		return t.around
 	}
@@ -88,7 +88,7 @@ func (t *Target) underFault() soak.Figures {
 }
 
 // outage returns the steps that overlap the fault, and those that follow for as long as the harm lasts.
-func (o *observation) outage(harmed func(*soak.Step) bool) []soak.Step {
+func (o *observation) outage(harmed func(*guard.Step) bool) []guard.Step {
 	steps := slices.Clone(o.during)
 	for i := range o.after {
 		if !harmed(&o.after[i]) {
@@ -101,7 +101,7 @@ func (o *observation) outage(harmed func(*soak.Step) bool) []soak.Step {
 
 // fell describes the lowest statement rate of the whole outage.
 func (o *observation) fell(n normal) string {
-	low := func(s *soak.Step) bool {
+	low := func(s *guard.Step) bool {
 		rate, known := answeredRate(s.Figures)
 		return known && rate < n.rate
 	}
@@ -115,8 +115,8 @@ func (o *observation) fell(n normal) string {
 		}
 	}
 
-	usual := soak.Figures{soak.Rate: baselineRate(o.before, average(o.before)[soak.Rate])}
-	text := fmt.Sprintf("%s on %s fell from %s to %s", figureTitle(soak.Rate), o.pod, soak.Rate.Text(usual), soak.FormatNumber(lowest))
+	usual := guard.Figures{guard.Rate: baselineRate(o.before, average(o.before)[guard.Rate])}
+	text := fmt.Sprintf("%s on %s fell from %s to %s", figureTitle(guard.Rate), o.pod, guard.Rate.Text(usual), guard.FormatNumber(lowest))
 	if !exact {
 		text += " or less"
 	}
@@ -126,7 +126,7 @@ func (o *observation) fell(n normal) string {
 // stopped reports whether the server answered almost nothing in a step of the fault.
 func (o *observation) stopped(n normal) bool {
 	usual := 2 * n.rate
-	return slices.ContainsFunc(o.during, func(s soak.Step) bool {
+	return slices.ContainsFunc(o.during, func(s guard.Step) bool {
 		rate, known := answeredRate(s.Figures)
 		return known && rate < stalledShare*usual
 	})
@@ -273,16 +273,16 @@ func abandonedLimit(usual float64) float64 { return 1.5*usual + 0.25 }
 
 // blocked describes statements that were blocked for a whole step of the fault, or returns "".
 func (o *observation) blocked() string {
-	inside := slices.DeleteFunc(slices.Clone(o.during), func(s soak.Step) bool { return !within(&s, o.lasted) })
-	_, usualOldest, baseline := extremes(o.before, soak.OldestRunning)
-	if _, oldest, _ := extremes(inside, soak.OldestRunning); baseline && oldest > usualOldest+stallSeconds {
-		_, oldest, _ = extremes(o.during, soak.OldestRunning)
+	inside := slices.DeleteFunc(slices.Clone(o.during), func(s guard.Step) bool { return !within(&s, o.lasted) })
+	_, usualOldest, baseline := extremes(o.before, guard.OldestRunning)
+	if _, oldest, _ := extremes(inside, guard.OldestRunning); baseline && oldest > usualOldest+stallSeconds {
+		_, oldest, _ = extremes(o.during, guard.OldestRunning)
 		return fmt.Sprintf("a statement on %s was blocked, and ran for at least %.0f s", o.pod, math.Floor(oldest))
 	}
 
-	_, usual, baseline := extremes(o.before, soak.Abandoned)
-	if _, abandoned, _ := extremes(inside, soak.Abandoned); baseline && abandoned > abandonedLimit(usual) {
-		return fmt.Sprintf("statements on %s were blocked until their clients gave up, %s per second", o.pod, soak.FormatNumber(abandoned))
+	_, usual, baseline := extremes(o.before, guard.Abandoned)
+	if _, abandoned, _ := extremes(inside, guard.Abandoned); baseline && abandoned > abandonedLimit(usual) {
+		return fmt.Sprintf("statements on %s were blocked until their clients gave up, %s per second", o.pod, guard.FormatNumber(abandoned))
 	}
 	return ""
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // reportOf returns the report of a fault on one target, which starts at noon.
@@ -33,13 +33,13 @@ func cutOff(offset, outage int) Memory {
 		}
 
 		f := busyFigures()
-		f[soak.Rate] = float64(answered) / 10
-		f[soak.Lag] = 0
+		f[guard.Rate] = float64(answered) / 10
+		f[guard.Lag] = 0
 		if answered == 0 {
-			f[soak.Retransmissions] = 2
-			delete(f, soak.P99)
+			f[guard.Retransmissions] = 2
+			delete(f, guard.P99)
 		}
-		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(start) * time.Second), Step: soak.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(start) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
@@ -57,8 +57,8 @@ func TestATotalOutageAtAnyOffsetAgreesWithItsClient(t *testing.T) {
 				require.NotEqual(t, Unaffected, r.Verdict.Clients)
 
 				during := r.Targets[0].During
-				require.Zero(t, during[soak.Rate])
-				for _, f := range []soak.Figure{soak.P99, soak.RoundTrip, soak.Lag} {
+				require.Zero(t, during[guard.Rate])
+				for _, f := range []guard.Figure{guard.P99, guard.RoundTrip, guard.Lag} {
 					require.Equal(t, "not measured", f.Text(during))
 				}
 
@@ -74,13 +74,13 @@ func TestATotalOutageAtAnyOffsetAgreesWithItsClient(t *testing.T) {
 
 func TestBlockedWritesAreAnOutage(t *testing.T) {
 	normal := busyFigures()
-	normal[soak.OldestRunning] = 0.01
-	normal[soak.Abandoned] = 0
+	normal[guard.OldestRunning] = 0.01
+	normal[guard.Abandoned] = 0
 
-	for name, blocked := range map[string]soak.Figures{
-		"clients wait":    {soak.OldestRunning: 17},
-		"clients cancel":  {soak.P99: 2.18},
-		"clients give up": {soak.Abandoned: 2},
+	for name, blocked := range map[string]guard.Figures{
+		"clients wait":    {guard.OldestRunning: 17},
+		"clients cancel":  {guard.P99: 2.18},
+		"clients give up": {guard.Abandoned: 2},
 	} {
 		primary := Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders", Memory: history(normal, blocked, -3, 30)}
 		primary.Roles = turns(-3000, Primary)
@@ -97,7 +97,7 @@ func TestBlockedWritesAreAnOutage(t *testing.T) {
 
 func TestAReportDoesNotAdviseAgainstItsFault(t *testing.T) {
 	advice := func(fault string) (all string) {
-		m := history(busyFigures(), soak.Figures{soak.P99: 5, soak.Waiting + "throttled": 2}, -3, 30)
+		m := history(busyFigures(), guard.Figures{guard.P99: 5, guard.Waiting + "throttled": 2}, -3, 30)
 		m.Findings = []Diagnosed{{Finding: Finding{Title: "waiting for a CPU", Next: "raise the CPU limit"}, Since: noon}}
 		for _, f := range reportOf(fault, 30*time.Second, m).Targets[0].Findings {
 			all += f.Title + ": " + f.Next + "\n"

@@ -3,8 +3,8 @@ package report
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // Other is another experiment that injected faults into the targets' database clusters.
@@ -28,7 +28,7 @@ func Reach(e *v1alpha1.ChaosExperiment, beside []Other) time.Time {
 }
 
 // quiet reports whether a step overlaps neither another experiment nor the recovery period after it.
-func (r *Report) quiet(s *soak.Step) bool {
+func (r *Report) quiet(s *guard.Step) bool {
 	from, to := r.at(s.At), r.at(s.End())
 	for _, o := range r.otherExperiments {
 		if o.From.Before(to) && o.To.Add(BackWithin).After(from) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // broken is the memory of an instance that was as slow in each of some spans, in seconds after noon, as
@@ -15,13 +15,13 @@ import (
 func broken(spans ...span) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for at := -600.0; at < 140; at += 10 {
-		f := soak.Figures{soak.Rate: 800, soak.P99: 0.009}
+		f := guard.Figures{guard.Rate: 800, guard.P99: 0.009}
 		for _, s := range spans {
 			if at >= s.from && at < s.to {
-				f[soak.P99] = 0.2
+				f[guard.P99] = 0.2
 			}
 		}
-		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: soak.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

@@ -12,8 +12,8 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 //go:embed page.css
@@ -84,7 +84,7 @@ var outcomes = map[string]string{
 func (r *Report) summary() g.Node {
 	var lasted g.Node
 	if !r.Began.IsZero() {
-		lasted = pair("Duration", g.Textf("%s from ", soak.FormatSeconds(r.Lasted)), moment(r.Began, time.RFC3339), g.Textf(", %d hits", r.Hits))
+		lasted = pair("Duration", g.Textf("%s from ", guard.FormatSeconds(r.Lasted)), moment(r.Began, time.RFC3339), g.Textf(", %d hits", r.Hits))
 	}
 	var template g.Node
 	if r.Scenario != nil && r.Scenario.Template != "" {
@@ -101,7 +101,7 @@ func (r *Report) summary() g.Node {
 		approved,
 		template,
 		pair("Fault", g.Text(r.Plan.Fault)),
-		pair("Planned", g.Textf("%s on %s, policy %s", soak.FormatSeconds(r.Plan.Seconds), r.Plan.Target, r.Plan.Policy)),
+		pair("Planned", g.Textf("%s on %s, policy %s", guard.FormatSeconds(r.Plan.Seconds), r.Plan.Target, r.Plan.Policy)),
 		lasted,
 		g.If(r.CutShort != "", pair("Cut short", g.Text(r.CutShort))),
 		pair("Failure handling", g.Textf("On control loss: %s. On agent restart: %s. On container restart: %s.", r.Plan.OnControlLoss, r.Plan.OnAgentRestart, r.Plan.OnContainerRestart)),
@@ -210,8 +210,8 @@ func (r *Report) section(t Target) g.Node {
 // figures compares the averages before, during and after the fault.
 func (t *Target) figures() g.Node {
 	var rows g.Group
-	for _, f := range slices.Concat([]soak.Figure{soak.Rate, soak.P50, soak.P99, soak.Errors, soak.Abandoned}, loadFigures(),
-		[]soak.Figure{soak.DiskReads, soak.RoundTrip, soak.Retransmissions, soak.Resets, soak.FailedConnects, soak.Lag, soak.Connections, soak.CPU, soak.MemoryInUse}) {
+	for _, f := range slices.Concat([]guard.Figure{guard.Rate, guard.P50, guard.P99, guard.Errors, guard.Abandoned}, loadFigures(),
+		[]guard.Figure{guard.DiskReads, guard.RoundTrip, guard.Retransmissions, guard.Resets, guard.FailedConnects, guard.Lag, guard.Connections, guard.CPU, guard.MemoryInUse}) {
 		_, b := t.Before.Least(f)
 		_, d := t.During.Least(f)
 		_, a := t.After.Least(f)

@@ -11,8 +11,9 @@ import (
 	"golang.org/x/net/html"
 	"pgregory.net/rapid"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // outline lists the elements of a page with their attributes' names, and returns its
@@ -73,7 +74,7 @@ func TestNoTextBreaksOutOfThePage(t *testing.T) {
 			x.Changes, x.Residue = []string{text()}, []string{text()}
 		}
 		e.Spec.Scenario = &v1alpha1.Scenario{Template: text(), Guidance: v1alpha1.Guidance{Proves: text(), Expect: text(), Emergency: []string{"`" + text() + "`", text()}}}
-		e.Status.Guards = []v1alpha1.GuardStatus{{Pod: text(), Figure: v1alpha1.GuardFigure(text()), Limit: text(), Worst: text(), Broken: true}}
+		e.Status.Guards = []crdtypes.GuardStatus{{Pod: text(), Figure: crdtypes.GuardFigure(text()), Limit: text(), Worst: text(), Broken: true}}
 		m := slowed(1)
 		m.Roles = turns(-900, Primary, 10, Replica)
 		m.Steps[14].Codes = map[string]uint64{text(): 99}
@@ -94,7 +95,7 @@ func TestThePageSaysWhoAskedAndWhoApproved(t *testing.T) {
 func TestTwoRunsAreInOneChart(t *testing.T) {
 	once, again := sample(), sample()
 	again.Lasted, again.To = 120, again.To+60
-	again.Targets[0].During[soak.P99] *= 2
+	again.Targets[0].During[guard.P99] *= 2
 	var b strings.Builder
 	require.NoError(t, Beside("monday", "<b>tuesday", once, again).Render(&b))
 	_, texts := outline(t, b.String())
@@ -133,14 +134,14 @@ func TestAnyFiguresCanBeDrawn(t *testing.T) {
 		m.Begin = noon.Add(-time.Hour)
 		value := rapid.OneOf(rapid.Float64(), rapid.Just(math.Inf(1)), rapid.Just(math.NaN()), rapid.Just(0.0))
 		for range rapid.IntRange(0, 20).Draw(t, "steps") {
-			s := soak.Step{Seconds: rapid.Float64Range(0, 1e5).Draw(t, "length"), Figures: soak.Figures{}}
-			for _, f := range []soak.Figure{soak.Rate, soak.P50, soak.P99, soak.Errors, soak.Lag, soak.CPU, soak.MemoryInUse} {
+			s := guard.Step{Seconds: rapid.Float64Range(0, 1e5).Draw(t, "length"), Figures: guard.Figures{}}
+			for _, f := range []guard.Figure{guard.Rate, guard.P50, guard.P99, guard.Errors, guard.Lag, guard.CPU, guard.MemoryInUse} {
 				if rapid.Bool().Draw(t, "known") {
 					s.Figures[f] = value.Draw(t, string(f))
 				}
 			}
 			start := noon.Add(time.Duration(rapid.IntRange(-1e5, 1e5).Draw(t, "start")) * time.Second)
-			m.Steps = append(m.Steps, soak.Measured{Start: start, Step: s})
+			m.Steps = append(m.Steps, guard.Measured{Start: start, Step: s})
 		}
 		for range rapid.IntRange(0, 5).Draw(t, "roles") {
 			at := func(name string) time.Time { return noon.Add(time.Duration(rapid.Int64().Draw(t, name))) }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // precise formats a duration in seconds, with up to three decimal places.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 )
 
 func TestPrecisionOfDowntime(t *testing.T) {
@@ -24,7 +24,7 @@ func TestPrecisionOfDowntime(t *testing.T) {
 			require.NoError(t, err)
 			e := failover()
 			e.Status.Canary.Downtime.Total.Duration = measured
-			*e.Spec.Canary.Objectives.MaxDowntime = v1alpha1.Duration(c.limit)
+			*e.Spec.Canary.Objectives.MaxDowntime = crdtypes.Duration(c.limit)
 			_, data, err := reportWith(e, slowed(0)).Pack()
 			require.NoError(t, err)
 			r, err := Read(data)

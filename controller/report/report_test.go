@@ -17,8 +17,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -50,7 +51,7 @@ func experiment() *v1alpha1.ChaosExperiment {
 		Status: v1alpha1.ChaosExperimentStatus{
 			Phase: v1alpha1.ExperimentRecovered, Fault: "net-delay delay=50ms", RequestedBy: "ChaosWorkflow payday of alice", ApprovedBy: []string{"bob (step look)"}, StartedAt: began, EndedAt: ended, Hits: 9422,
 			Targets:    []v1alpha1.ChaosTargetStatus{target(1), target(2)},
-			Guards:     []v1alpha1.GuardStatus{{Pod: "orders-0", Figure: v1alpha1.GuardP99, Limit: "30ms", Worst: "11.2ms"}},
+			Guards:     []crdtypes.GuardStatus{{Pod: "orders-0", Figure: crdtypes.GuardP99, Limit: "30ms", Worst: "11.2ms"}},
 			Conditions: []metav1.Condition{{Type: v1alpha1.RecoveryVerified, Status: metav1.ConditionTrue, Message: "everything reads as it did before", LastTransitionTime: metav1.NewTime(noon.Add(time.Minute))}},
 		},
 	}
@@ -62,16 +63,16 @@ func slowed(more int) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for i := -12; i < 12; i++ {
 		wave := float64((i*i+40)%7) / 100
-		s := soak.Step{Seconds: 10, Figures: soak.Figures{
-			soak.Rate: 800 * (1 + wave), soak.P50: 0.0012, soak.P99: 0.0091 * (1 + wave), soak.Errors: 0, soak.Lag: 0.2, soak.CPU: 0.8 + wave, soak.MemoryInUse: 3.1e9 * (1 + wave/5), soak.Connections: 40,
-			soak.Waiting + "client": 0.01, soak.Waiting + "io": 0.1,
+		s := guard.Step{Seconds: 10, Figures: guard.Figures{
+			guard.Rate: 800 * (1 + wave), guard.P50: 0.0012, guard.P99: 0.0091 * (1 + wave), guard.Errors: 0, guard.Lag: 0.2, guard.CPU: 0.8 + wave, guard.MemoryInUse: 3.1e9 * (1 + wave/5), guard.Connections: 40,
+			guard.Waiting + "client": 0.01, guard.Waiting + "io": 0.1,
 		}}
 		if i >= 0 && i < 6+more {
 			f := s.Figures
-			f[soak.Rate], f[soak.P50], f[soak.P99], f[soak.Errors], f[soak.Lag], f[soak.CPU], f[soak.Waiting+"client"] = 210*(1+wave), 0.051, 0.118*(1+wave), 2.5+wave*10, 3.5+float64(i)/2, 0.3, 1.7
+			f[guard.Rate], f[guard.P50], f[guard.P99], f[guard.Errors], f[guard.Lag], f[guard.CPU], f[guard.Waiting+"client"] = 210*(1+wave), 0.051, 0.118*(1+wave), 2.5+wave*10, 3.5+float64(i)/2, 0.3, 1.7
 			s.Codes = map[string]uint64{"57014": 25}
 		}
-		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(i)*10*time.Second + 3*time.Second), Step: s})
+		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(i)*10*time.Second + 3*time.Second), Step: s})
 	}
 	return m
 }
@@ -170,7 +171,7 @@ func TestOversizedTargetLosesItsCharts(t *testing.T) {
 		for range 30 {
 			codes[fmt.Sprintf("%x", noise.Uint64())] = noise.Uint64()
 		}
-		m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: soak.Step{Seconds: 1, Codes: codes}})
+		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: guard.Step{Seconds: 1, Codes: codes}})
 	}
 	_, data, err := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m }).Pack()
 	require.NoError(t, err)

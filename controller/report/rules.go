@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // withContainer is the end reason of a fault that ended because its container exited.
@@ -59,15 +59,15 @@ func notRecovered(t *Target, _ *Report) *Finding {
 	if t.Recovery.State != NotYet {
 		return nil
 	}
-	evidence := t.changed(soak.Rate, soak.P99, soak.Errors, soak.Lag)
+	evidence := t.changed(guard.Rate, guard.P99, guard.Errors, guard.Lag)
 	if t.gone() {
-		evidence = append(evidence, "the agent found no server process in the last "+soak.FormatSeconds(t.Steps[len(t.Steps)-1].Seconds))
+		evidence = append(evidence, "the agent found no server process in the last "+guard.FormatSeconds(t.Steps[len(t.Steps)-1].Seconds))
 	}
 	if t.NotBack != "" {
 		evidence = append(evidence, t.NotBack)
 	}
 	return &Finding{critical, "The instance had not recovered when the report was created",
-		append(evidence, "observed for "+soak.FormatSeconds(t.Recovery.Seconds)+" after the fault ended"),
+		append(evidence, "observed for "+guard.FormatSeconds(t.Recovery.Seconds)+" after the fault ended"),
 		"run `kubectl mooring diagnose` for the pod. Common causes are a backlog of work, cold caches and clients that did not reconnect"}
 }
 
@@ -84,7 +84,7 @@ func killed(t *Target, r *Report) *Finding {
 	}
 
 	next := "raise the memory limit or reduce the server's buffers. Check whether a buildup of connections used the memory"
-	if parseFault(r.Plan.Fault).causesWait(soak.Waiting + "memory") {
+	if parseFault(r.Plan.Fault).causesWait(guard.Waiting + "memory") {
 		next = ownFaultAdvice
 	}
 	return &Finding{critical, "The kernel killed processes because memory ran out", []string{fmt.Sprintf("OOM kills: %d", n)}, next}
@@ -121,7 +121,7 @@ func statementsStalled(t *Target, r *Report) *Finding {
 	if before < 1 || still == 0 {
 		return nil
 	}
-	return &Finding{warning, "Clients waited or switched to another instance", append(t.changed(soak.Rate, soak.Connections), "almost no statements were answered for "+soak.FormatSeconds(still)),
+	return &Finding{warning, "Clients waited or switched to another instance", append(t.changed(guard.Rate, guard.Connections), "almost no statements were answered for "+guard.FormatSeconds(still)),
 		"set connect and statement timeouts in the clients, so that they fail over to another instance. These timeouts determine how long users wait"}
 }
 
@@ -130,7 +130,7 @@ func failing(t *Target, _ *Report) *Finding {
 	if during, _ := t.underFault().LeastErrors(); during <= 1.5*before+0.1 {
 		return nil
 	}
-	evidence := t.changed(soak.Errors)
+	evidence := t.changed(guard.Errors)
 	if codes := t.codes(); codes != "" {
 		evidence = append(evidence, "error codes since the fault started: "+codes)
 	}
@@ -140,10 +140,10 @@ func failing(t *Target, _ *Report) *Finding {
 // slower detects a latency increase, and names the dominant kind of wait if there is one.
 func slower(t *Target, r *Report) *Finding {
 	during := t.underFault()
-	if before := t.Before[soak.P99]; before <= 0 || during[soak.P99] < 1.5*before+0.001 {
+	if before := t.Before[guard.P99]; before <= 0 || during[guard.P99] < 1.5*before+0.001 {
 		return nil
 	}
-	f := &Finding{warning, "Statement latency increased", t.changed(soak.P50, soak.P99), "check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase"}
+	f := &Finding{warning, "Statement latency increased", t.changed(guard.P50, guard.P99), "check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase"}
 	injected := parseFault(r.Plan.Fault)
 	if injected.suspends() {
 		f.Title += ": the fault suspended the server"
@@ -153,17 +153,17 @@ func slower(t *Target, r *Report) *Finding {
 	if t.explainByLoad(f, injected) {
 		return f
 	}
-	var most soak.Figure
+	var most guard.Figure
 	grew := 0.0
 	for _, w := range slices.Sorted(maps.Keys(during)) {
-		if by := during[w] - t.Before[w]; strings.HasPrefix(string(w), string(soak.Waiting)) && by > max(grew, 0.05) {
+		if by := during[w] - t.Before[w]; strings.HasPrefix(string(w), string(guard.Waiting)) && by > max(grew, 0.05) {
 			most, grew = w, by
 		}
 	}
 	if why, ok := waits[most]; ok {
 		f.Title += ": " + why[0]
 		f.Evidence = append(f.Evidence, fmt.Sprintf("%s: on average, %s threads during the fault and %s before",
-			why[0], soak.FormatNumber(during[most]), soak.FormatNumber(t.Before[most])))
+			why[0], guard.FormatNumber(during[most]), guard.FormatNumber(t.Before[most])))
 		f.Next = why[1]
 	}
 	if injected.causesWait(most) {
@@ -173,31 +173,31 @@ func slower(t *Target, r *Report) *Finding {
 }
 
 // waits contains the description and the advice for each kind of wait.
-var waits = map[soak.Figure][2]string{
-	soak.Waiting + "throttled": {"throttled by the CPU limit", "raise the CPU limit, or test whether fewer active connections complete the same work faster"},
-	soak.Waiting + "run-queue": {"waiting for a CPU", "give the instance dedicated CPU cores, or reduce the number of active connections"},
-	soak.Waiting + "io":        {"waiting for disk I/O", "check whether more reads can be served from memory, and whether clients need synchronous commits"},
-	soak.Waiting + "memory":    {"waiting for memory", "raise the memory limit or reduce the server's buffers"},
-	soak.Waiting + "fsync":     {"waiting for fsync", "commit in larger batches, or move the transaction log to a dedicated disk"},
-	soak.Waiting + "client":    {"waiting for clients to read results", "check the network to the clients, and how the clients handle large results"},
+var waits = map[guard.Figure][2]string{
+	guard.Waiting + "throttled": {"throttled by the CPU limit", "raise the CPU limit, or test whether fewer active connections complete the same work faster"},
+	guard.Waiting + "run-queue": {"waiting for a CPU", "give the instance dedicated CPU cores, or reduce the number of active connections"},
+	guard.Waiting + "io":        {"waiting for disk I/O", "check whether more reads can be served from memory, and whether clients need synchronous commits"},
+	guard.Waiting + "memory":    {"waiting for memory", "raise the memory limit or reduce the server's buffers"},
+	guard.Waiting + "fsync":     {"waiting for fsync", "commit in larger batches, or move the transaction log to a dedicated disk"},
+	guard.Waiting + "client":    {"waiting for clients to read results", "check the network to the clients, and how the clients handle large results"},
 }
 
 func lagIncreased(t *Target, _ *Report) *Finding {
-	_, worst, _ := extremes(t.since(0), soak.Lag)
-	_, usual, _ := extremes(slices.DeleteFunc(slices.Clone(t.Steps), func(s soak.Step) bool { return s.End() > 0 }), soak.Lag)
-	if max(t.underFault()[soak.Lag], t.After[soak.Lag]) <= t.Before[soak.Lag]+1 && worst <= usual+stallSeconds {
+	_, worst, _ := extremes(t.since(0), guard.Lag)
+	_, usual, _ := extremes(slices.DeleteFunc(slices.Clone(t.Steps), func(s guard.Step) bool { return s.End() > 0 }), guard.Lag)
+	if max(t.underFault()[guard.Lag], t.After[guard.Lag]) <= t.Before[guard.Lag]+1 && worst <= usual+stallSeconds {
 		return nil
 	}
-	return &Finding{warning, "Replication lag increased", append(t.changed(soak.Lag), "the highest lag was "+soak.FormatSeconds(worst)),
+	return &Finding{warning, "Replication lag increased", append(t.changed(guard.Lag), "the highest lag was "+guard.FormatSeconds(worst)),
 		"check that clients do not read from stale replicas, and that the data loss of a failover at this lag is acceptable"}
 }
 
 func connectionsIncreased(t *Target, _ *Report) *Finding {
-	before, most := t.Before[soak.Connections], max(t.underFault()[soak.Connections], t.After[soak.Connections])
+	before, most := t.Before[guard.Connections], max(t.underFault()[guard.Connections], t.After[guard.Connections])
 	if before < 1 || most < 2*before || most < before+10 {
 		return nil
 	}
-	return &Finding{notice, "Clients opened more connections", t.changed(soak.Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
+	return &Finding{notice, "Clients opened more connections", t.changed(guard.Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
 }
 
 func slowRecovery(t *Target, _ *Report) *Finding {
@@ -232,10 +232,10 @@ func clientsHarmed(t *Target, _ *Report) *Finding {
 }
 
 func clientsUnaffected(t *Target, _ *Report) *Finding {
-	if t.Hits == 0 || t.underFault()[soak.Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected || t.ErrorsUnknown != "" {
+	if t.Hits == 0 || t.underFault()[guard.Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected || t.ErrorsUnknown != "" {
 		return nil
 	}
-	return &Finding{notice, "Clients of this instance were not affected", t.changed(soak.Rate, soak.P99, soak.Errors, soak.RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
+	return &Finding{notice, "Clients of this instance were not affected", t.changed(guard.Rate, guard.P99, guard.Errors, guard.RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
 }
 
 // rateDecreased detects a lower statement rate after the fault. This is only a notice, because clients determine
@@ -245,19 +245,19 @@ func rateDecreased(t *Target, r *Report) *Finding {
 	if !known || share >= 0.5 || t.Recovery.State == NotYet || t.Recovery.State == Unknown {
 		return nil
 	}
-	return &Finding{notice, "The statement rate after the fault was " + soak.FormatNumber(100*share) + " % of the baseline", t.changed(soak.Rate, soak.Connections),
+	return &Finding{notice, "The statement rate after the fault was " + guard.FormatNumber(100*share) + " % of the baseline", t.changed(guard.Rate, guard.Connections),
 		"unless the workload decreased, check whether the clients reconnected, and to which instance"}
 }
 
 // share returns the statement rate after the fault as a fraction of the baseline.
 func (t *Target) share(r *Report) (share float64, known bool) {
-	before, after := t.baselineRate(r), t.After[soak.Rate]
-	_, known = t.After[soak.Rate]
+	before, after := t.baselineRate(r), t.After[guard.Rate]
+	_, known = t.After[guard.Rate]
 	return after / max(before, 1), known && before >= 1
 }
 
 // changed formats the value of each metric before, during and after the fault.
-func (t *Target) changed(figures ...soak.Figure) []string {
+func (t *Target) changed(figures ...guard.Figure) []string {
 	var out []string
 	for _, f := range figures {
 		if _, known := t.During.Least(f); known {
@@ -271,8 +271,8 @@ func (t *Target) changed(figures ...soak.Figure) []string {
 }
 
 // since returns the steps that end after at, which is in seconds since the start of the fault.
-func (t *Target) since(at float64) []soak.Step {
-	return slices.DeleteFunc(slices.Clone(t.Steps), func(s soak.Step) bool { return s.End() <= at })
+func (t *Target) since(at float64) []guard.Step {
+	return slices.DeleteFunc(slices.Clone(t.Steps), func(s guard.Step) bool { return s.End() <= at })
 }
 
 // codes lists the most frequent error codes since the fault started.

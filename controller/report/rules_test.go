@@ -8,13 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // of is the report on one target that behaved as change says from noon on, for the
 // 60 s of the fault and so many steps more.
-func of(more int, change func(*soak.Step), edit ...func(*v1alpha1.ChaosExperiment)) *Report {
+func of(more int, change func(*guard.Step), edit ...func(*v1alpha1.ChaosExperiment)) *Report {
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
 	for _, f := range edit {
@@ -23,11 +23,11 @@ func of(more int, change func(*soak.Step), edit ...func(*v1alpha1.ChaosExperimen
 	return New(e, noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory {
 		m := Memory{Begin: noon.Add(-time.Hour)}
 		for i := -12; i < 12; i++ {
-			s := soak.Step{Seconds: 10, Figures: soak.Figures{soak.Rate: 100, soak.P50: 0.001, soak.P99: 0.01, soak.Errors: 0, soak.Lag: 0, soak.Connections: 20, soak.Waiting + "io": 0.1, soak.RoundTrip: 0.001}}
+			s := guard.Step{Seconds: 10, Figures: guard.Figures{guard.Rate: 100, guard.P50: 0.001, guard.P99: 0.01, guard.Errors: 0, guard.Lag: 0, guard.Connections: 20, guard.Waiting + "io": 0.1, guard.RoundTrip: 0.001}}
 			if i >= 0 && i < 6+more {
 				change(&s)
 			}
-			m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(i) * 10 * time.Second), Step: s})
+			m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(i) * 10 * time.Second), Step: s})
 		}
 		return m
 	})
@@ -44,26 +44,26 @@ func titles(r *Report) string {
 func TestRules(t *testing.T) {
 	tests := map[string]struct {
 		more    int
-		change  func(*soak.Step)
+		change  func(*guard.Step)
 		edit    func(*v1alpha1.ChaosExperiment)
 		outcome string
 		says    string
 	}{
-		"nothing felt":      {0, func(*soak.Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
-		"no statement":      {0, func(s *soak.Step) { s.Figures[soak.Rate] = 0; delete(s.Figures, soak.P99) }, nil, "recovered", "Clients waited or switched to another instance"},
-		"errors":            {0, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, nil, "recovered", "Statements failed"},
-		"slow for the disk": {0, func(s *soak.Step) { s.Figures[soak.P99], s.Figures[soak.Waiting+"io"] = 0.5, 0.9 }, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
-		"slow for nothing":  {0, func(s *soak.Step) { s.Figures[soak.P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
-		"lag":               {0, func(s *soak.Step) { s.Figures[soak.Lag] = 9 }, nil, "recovered", "Replication lag increased"},
-		"connections":       {0, func(s *soak.Step) { s.Figures[soak.Connections] = 90 }, nil, "undisturbed", "Clients opened more connections; Clients of this instance were not affected"},
-		"restart":           {0, func(s *soak.Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
-		"killed for memory": {0, func(s *soak.Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out"},
-		"slowly back":       {3, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow"},
-		"not back":          {6, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, nil, "notRecovered", "The instance had not recovered when the report was created; Statements failed"},
-		"no hits":           {0, func(*soak.Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown", "The fault had no hits"},
-		"no hits, not back": {6, func(s *soak.Step) { s.Figures[soak.Errors] = 5 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
+		"nothing felt":      {0, func(*guard.Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
+		"no statement":      {0, func(s *guard.Step) { s.Figures[guard.Rate] = 0; delete(s.Figures, guard.P99) }, nil, "recovered", "Clients waited or switched to another instance"},
+		"errors":            {0, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, nil, "recovered", "Statements failed"},
+		"slow for the disk": {0, func(s *guard.Step) { s.Figures[guard.P99], s.Figures[guard.Waiting+"io"] = 0.5, 0.9 }, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
+		"slow for nothing":  {0, func(s *guard.Step) { s.Figures[guard.P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
+		"lag":               {0, func(s *guard.Step) { s.Figures[guard.Lag] = 9 }, nil, "recovered", "Replication lag increased"},
+		"connections":       {0, func(s *guard.Step) { s.Figures[guard.Connections] = 90 }, nil, "undisturbed", "Clients opened more connections; Clients of this instance were not affected"},
+		"restart":           {0, func(s *guard.Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
+		"killed for memory": {0, func(s *guard.Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out"},
+		"slowly back":       {3, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow"},
+		"not back":          {6, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, nil, "notRecovered", "The instance had not recovered when the report was created; Statements failed"},
+		"no hits":           {0, func(*guard.Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown", "The fault had no hits"},
+		"no hits, not back": {6, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
 			"The instance had not recovered when the report was created; Statements failed; The fault had no hits"},
-		"left behind": {0, func(*soak.Step) {}, func(e *v1alpha1.ChaosExperiment) {
+		"left behind": {0, func(*guard.Step) {}, func(e *v1alpha1.ChaosExperiment) {
 			e.Status.Phase, e.Status.Targets[0].Residue = v1alpha1.ExperimentFailed, []string{"cpu.max is 1 and was 2"}
 		}, "failed", "The fault was not fully rolled back; Clients of this instance were not affected"},
 	}
@@ -99,7 +99,7 @@ func TestFaultWithoutHitsIsInconclusive(t *testing.T) {
 }
 
 func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
-	r := of(0, func(s *soak.Step) { s.Figures[soak.Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
+	r := of(0, func(s *guard.Step) { s.Figures[guard.Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
 	require.Equal(t, "recovered", r.Verdict.Outcome)
 	require.Contains(t, r.Verdict.Text, "The fault ended when the container of orders-1 exited, so later measurements were taken without the fault.")
 	require.Contains(t, titles(r), "The server restarted")
@@ -108,7 +108,7 @@ func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
 }
 
 func TestRecoveryIsTheEndOfTheLastStepThatWasNotNormal(t *testing.T) {
-	slow := func(s *soak.Step) { s.Figures[soak.P99] = 1 }
+	slow := func(s *guard.Step) { s.Figures[guard.P99] = 1 }
 	require.Equal(t, Recovery{Recovered, 0}, of(0, slow).Targets[0].Recovery)
 	require.Equal(t, Recovery{Recovered, 30}, of(3, slow).Targets[0].Recovery)
 	require.Equal(t, Recovery{NotYet, 60}, of(6, slow).Targets[0].Recovery)
@@ -125,7 +125,7 @@ func TestAnInstanceThatWasAwayWasNotUndisturbed(t *testing.T) {
 		m := Memory{Begin: all.Begin, Steps: append(all.Steps[:12:12], after...)}
 		for _, s := range m.Steps {
 			if !measured {
-				delete(s.Figures, soak.Rate)
+				delete(s.Figures, guard.Rate)
 			}
 		}
 		r := New(experiment(), noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
@@ -134,7 +134,7 @@ func TestAnInstanceThatWasAwayWasNotUndisturbed(t *testing.T) {
 		require.Contains(t, titles(r), "The server restarted")
 		if measured {
 			require.Contains(t, titles(r), "Clients waited or switched to another instance")
-			require.Less(t, r.Targets[0].During[soak.Rate], r.Targets[0].Before[soak.Rate]/5)
+			require.Less(t, r.Targets[0].During[guard.Rate], r.Targets[0].Before[guard.Rate]/5)
 		}
 		require.Len(t, r.Targets[0].Steps, 19)
 	}
@@ -149,9 +149,9 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 		m := went(100, 0, 60, 0, roles...)
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
-			f[soak.P99], f[soak.Errors] = 0.01, 0
+			f[guard.P99], f[guard.Errors] = 0.01, 0
 			if !m.Steps[i].Start.Before(noon.Add(time.Minute)) {
-				f[soak.Rate], f[soak.P99] = 5, 2
+				f[guard.Rate], f[guard.P99] = 5, 2
 			}
 		}
 		return m
@@ -159,9 +159,9 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 	quiet := frozen()
 	failing := frozen(-900, Primary, 8, Silent, 66, Replica)
 	for i := range quiet.Steps {
-		quiet.Steps[i].Figures[soak.P99] = 0.01
+		quiet.Steps[i].Figures[guard.P99] = 0.01
 		if i >= 12 {
-			failing.Steps[i].Figures[soak.Errors] = 50
+			failing.Steps[i].Figures[guard.Errors] = 50
 		}
 	}
 	heir := Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders"}
@@ -193,28 +193,28 @@ func TestRecoveryIsIndependentOfClientLoad(t *testing.T) {
 	for name, c := range map[string]struct {
 		roles []any
 		// change is what each of the six steps after the fault was like.
-		change  func(step int, f soak.Figures)
+		change  func(step int, f guard.Figures)
 		outcome string
 		says    string
 	}{
-		"they ask for less":               {nil, func(_ int, f soak.Figures) { f[soak.Rate] = 40 }, "recovered", "The statement rate after the fault was 40 % of the baseline"},
-		"health checks are left":          {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.P99] = 0.2, 0.05 }, "recovered", "0.2 %"},
-		"all went away":                   {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.Connections] = 0, 0 }, "recovered", "was 0 % of the baseline"},
-		"they wait for each answer":       {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.P99] = 1, 10 }, "notRecovered", "had not recovered"},
-		"none gets an answer":             {nil, func(_ int, f soak.Figures) { f[soak.Rate] = 0; delete(f, soak.P99) }, "notRecovered", "had not recovered"},
-		"none asks, and a probe answers":  {replica, func(_ int, f soak.Figures) { f[soak.Rate] = 0; delete(f, soak.P99) }, "recovered", "was 0 % of the baseline"},
-		"no probe is answered":            {[]any{-900, Replica, 8, Silent}, func(int, soak.Figures) {}, "notRecovered", "had not recovered"},
-		"a probe was not answered once":   {[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, soak.Figures) {}, "recovered", ""},
-		"they ask for more, and as often": {nil, func(_ int, f soak.Figures) { f[soak.Rate], f[soak.Errors] = 400, 4 }, "recovered", ""},
-		"more of it fails":                {nil, func(_ int, f soak.Figures) { f[soak.Errors] = 4 }, "notRecovered", "had not recovered"},
-		"ten slow seconds in the end": {nil, func(step int, f soak.Figures) {
+		"they ask for less":               {nil, func(_ int, f guard.Figures) { f[guard.Rate] = 40 }, "recovered", "The statement rate after the fault was 40 % of the baseline"},
+		"health checks are left":          {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.P99] = 0.2, 0.05 }, "recovered", "0.2 %"},
+		"all went away":                   {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.Connections] = 0, 0 }, "recovered", "was 0 % of the baseline"},
+		"they wait for each answer":       {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.P99] = 1, 10 }, "notRecovered", "had not recovered"},
+		"none gets an answer":             {nil, func(_ int, f guard.Figures) { f[guard.Rate] = 0; delete(f, guard.P99) }, "notRecovered", "had not recovered"},
+		"none asks, and a probe answers":  {replica, func(_ int, f guard.Figures) { f[guard.Rate] = 0; delete(f, guard.P99) }, "recovered", "was 0 % of the baseline"},
+		"no probe is answered":            {[]any{-900, Replica, 8, Silent}, func(int, guard.Figures) {}, "notRecovered", "had not recovered"},
+		"a probe was not answered once":   {[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, guard.Figures) {}, "recovered", ""},
+		"they ask for more, and as often": {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.Errors] = 400, 4 }, "recovered", ""},
+		"more of it fails":                {nil, func(_ int, f guard.Figures) { f[guard.Errors] = 4 }, "notRecovered", "had not recovered"},
+		"ten slow seconds in the end": {nil, func(step int, f guard.Figures) {
 			if step == 5 {
-				f[soak.P99] = 1
+				f[guard.P99] = 1
 			}
 		}, "recovered", ""},
-		"twenty slow seconds in the end": {nil, func(step int, f soak.Figures) {
+		"twenty slow seconds in the end": {nil, func(step int, f guard.Figures) {
 			if step >= 4 {
-				f[soak.P99] = 1
+				f[guard.P99] = 1
 			}
 		}, "notRecovered", "had not recovered"},
 	} {
@@ -222,7 +222,7 @@ func TestRecoveryIsIndependentOfClientLoad(t *testing.T) {
 			m := went(100, 0, 60, 0, c.roles...)
 			for i := range m.Steps {
 				f := m.Steps[i].Figures
-				f[soak.P99], f[soak.Errors], f[soak.Connections] = 0.01, 1, 20
+				f[guard.P99], f[guard.Errors], f[guard.Connections] = 0.01, 1, 20
 				if i >= 18 {
 					c.change(i-18, f)
 				}
@@ -243,11 +243,11 @@ func TestAnInstanceHasAWholeMinuteToBeBack(t *testing.T) {
 				m := Memory{Begin: noon.Add(-time.Hour)}
 				// What is complete when the report is made, a minute of fault and some after noon.
 				for at := offset - 120; at+long <= 60+Watched.Seconds(); at += long {
-					f := soak.Figures{soak.Rate: 100, soak.P99: 0.01, soak.Errors: 0}
+					f := guard.Figures{guard.Rate: 100, guard.P99: 0.01, guard.Errors: 0}
 					if at+long > 0 && at < 60+back {
-						f[soak.Errors] = 50
+						f[guard.Errors] = 50
 					}
-					m.Steps = append(m.Steps, soak.Measured{Start: noon.Add(time.Duration(at * float64(time.Second))), Step: soak.Step{Seconds: long, Figures: f}})
+					m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at * float64(time.Second))), Step: guard.Step{Seconds: long, Figures: f}})
 				}
 				r := New(e, noon.Add(time.Minute+Watched), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 				require.Equal(t, outcome, r.Verdict.Outcome, "back after %v s, steps of %v s that begin at %v", back, long, offset)
@@ -263,8 +263,8 @@ func TestPromotedReplicaIsNotComparedWithItsBaseline(t *testing.T) {
 		m := went(10, 30, 120, 100, roles...)
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
-			if f[soak.P99] = 0.01; f[soak.Rate] == 100 {
-				f[soak.P99] = 0.05 // it has writes now
+			if f[guard.P99] = 0.01; f[guard.Rate] == 100 {
+				f[guard.P99] = 0.05 // it has writes now
 			}
 		}
 		r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
@@ -292,7 +292,7 @@ func TestAnInstanceThatNeverCameBackDidNotRecover(t *testing.T) {
 	gone := slowed(0)
 	gone.Steps = gone.Steps[:12:12]
 	for i := range gone.Steps {
-		gone.Steps[i].Figures = soak.Figures{soak.CPU: 1} // that it is gone is seen without statements
+		gone.Steps[i].Figures = guard.Figures{guard.CPU: 1} // that it is gone is seen without statements
 	}
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
@@ -374,9 +374,9 @@ func TestWindow(t *testing.T) {
 }
 
 func TestTableSetsRunsSideBySide(t *testing.T) {
-	slow := of(3, func(s *soak.Step) { s.Figures[soak.P99], s.Figures[soak.Rate] = 0.1, 25 })
+	slow := of(3, func(s *guard.Step) { s.Figures[guard.P99], s.Figures[guard.Rate] = 0.1, 25 })
 	var text []string
-	for _, line := range Table(slow, of(0, func(*soak.Step) {})) {
+	for _, line := range Table(slow, of(0, func(*guard.Step) {})) {
 		text = append(text, strings.Join(line, " | "))
 	}
 	require.Contains(t, text, "p99 latency | 10 ms → 100 ms (×10) | 10 ms → 10 ms (×1)")

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // inStatus maps the outcomes of a Verdict to their API values.
@@ -54,10 +55,10 @@ func (r *Report) worstOf(objective func(*Cluster) *Found) *Found {
 }
 
 // duration returns the value as an API duration, or nil if it is unknown.
-func (f *Found) duration() *v1alpha1.Duration {
+func (f *Found) duration() *crdtypes.Duration {
 	if f.Seconds == nil {
 		return nil
 	}
-	d := v1alpha1.DurationOf(time.Duration(*f.Seconds * float64(time.Second)).Round(time.Millisecond))
+	d := crdtypes.DurationOf(time.Duration(*f.Seconds * float64(time.Second)).Round(time.Millisecond))
 	return &d
 }

@@ -3,43 +3,43 @@ package report
 import (
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // figureTitle returns the display name of a metric.
-func figureTitle(f soak.Figure) string {
+func figureTitle(f guard.Figure) string {
 	switch f {
-	case soak.Rate:
+	case guard.Rate:
 		return "statements per second"
-	case soak.P50:
+	case guard.P50:
 		return "median latency"
-	case soak.P99:
+	case guard.P99:
 		return "p99 latency"
-	case soak.Errors:
+	case guard.Errors:
 		return "errors per second"
-	case soak.Lag:
+	case guard.Lag:
 		return "replication lag"
-	case soak.CPU:
+	case guard.CPU:
 		return "CPU usage (cores)"
-	case soak.MemoryInUse:
+	case guard.MemoryInUse:
 		return "memory usage"
-	case soak.Connections:
+	case guard.Connections:
 		return "connections"
-	case soak.RoundTrip:
+	case guard.RoundTrip:
 		return "client round-trip time"
-	case soak.Retransmissions:
+	case guard.Retransmissions:
 		return "retransmissions per second"
-	case soak.Resets:
+	case guard.Resets:
 		return "resets per second"
-	case soak.FailedConnects:
+	case guard.FailedConnects:
 		return "failed connects per second"
-	case soak.DiskReads:
+	case guard.DiskReads:
 		return "disk reads of statements per second"
-	case soak.Abandoned:
+	case guard.Abandoned:
 		return "abandoned statements per second"
 	}
-	if class, ok := strings.CutPrefix(string(f), string(soak.Load)); ok {
+	if class, ok := strings.CutPrefix(string(f), string(guard.Load)); ok {
 		return "active statements: " + state.WaitClass(class).Label()
 	}
 	return string(f)
@@ -67,11 +67,11 @@ func recoveryText(r Recovery) string {
 		if r.Seconds == 0 {
 			return "as soon as the fault ended"
 		}
-		return "within " + soak.FormatSeconds(r.Seconds) + " after the fault ended"
+		return "within " + guard.FormatSeconds(r.Seconds) + " after the fault ended"
 	case Undisturbed:
 		return "not needed, the server was not affected"
 	case NotYet:
-		return "not within " + soak.FormatSeconds(r.Seconds) + " after the fault ended"
+		return "not within " + guard.FormatSeconds(r.Seconds) + " after the fault ended"
 	}
 	return "unknown"
 }

@@ -13,8 +13,9 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/soak"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // Drill is the report of a workflow. It lists the steps, with a summary of each experiment.
@@ -205,7 +206,7 @@ func between(began, ended time.Time) string {
 	if began.IsZero() || ended.Before(began) {
 		return ""
 	}
-	return soak.FormatSeconds(ended.Sub(began).Round(time.Second).Seconds())
+	return guard.FormatSeconds(ended.Sub(began).Round(time.Second).Seconds())
 }
 
 func (s DrillStep) row() g.Node {
@@ -229,7 +230,7 @@ func (x DrillExperiment) section(namespace, step string) g.Node {
 	var objectives, proves, own g.Node
 	if v := x.Verdict; v != nil {
 		verdict, message = string(v.Outcome), v.Message
-		found := func(title string, d *v1alpha1.Duration, measured bool) g.Node {
+		found := func(title string, d *crdtypes.Duration, measured bool) g.Node {
 			if d == nil {
 				return pair(title, g.Text("unknown"))
 			}

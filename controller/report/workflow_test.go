@@ -8,12 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // payday is the report of a workflow that stopped after its first experiment, which found texts.
 func payday(text string) *Drill {
-	rest, rto := v1alpha1.Duration("5m"), v1alpha1.Duration("28s")
+	rest, rto := crdtypes.Duration("5m"), crdtypes.Duration("28s")
 	w := &v1alpha1.ChaosWorkflow{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "payday", UID: "w-1"},
 		Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 func policyThreshold(resource string) string {

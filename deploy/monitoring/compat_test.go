@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"github.com/mooring-dev/mooring/cmd/test/compat"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 func TestCompatRuleNames(t *testing.T) {
@@ -20,7 +20,7 @@ func TestCompatRuleNames(t *testing.T) {
 				}
 			}
 		}
-		require.NoError(t, yaml.Unmarshal(compat.Read(t, "rules", name), &file))
+		require.NoError(t, yaml.Unmarshal(contract.Read(t, "rules", name), &file))
 		for _, group := range file.Groups {
 			for _, rule := range group.Rules {
 				fact := "record " + rule.Record
@@ -34,5 +34,5 @@ func TestCompatRuleNames(t *testing.T) {
 			}
 		}
 	}
-	compat.Check(t, "rules", facts)
+	contract.Check(t, "rules", facts)
 }

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/mooring-dev/mooring/cmd/internal/release"
+	"github.com/mooring-dev/mooring/cmd/internal/dist/release"
 )
 
 // build compiles the programs for each platform and packages them.

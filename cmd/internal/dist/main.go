@@ -17,7 +17,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/mooring-dev/mooring/cmd/internal/release"
+	"github.com/mooring-dev/mooring/cmd/internal/dist/release"
 )
 
 func main() {

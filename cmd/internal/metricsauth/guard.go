@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 
-	"github.com/mooring-dev/mooring/agent/tlsdir"
+	"github.com/mooring-dev/mooring/agent/api/transport"
 )
 
 const (
@@ -73,7 +73,7 @@ func New(o Options, log *slog.Logger) (*Guard, error) {
 }
 
 func fromDirectory(dir string, log *slog.Logger) func() (*tls.Config, error) {
-	certificates := &tlsdir.Reloader{
+	certificates := &transport.Reloader{
 		Dir:       dir,
 		Build:     func(pair tls.Certificate, _ *x509.CertPool) *tls.Config { return serverConfig(pair) },
 		OnInvalid: func(err error) { log.Warn("keeping the previous certificate", "dir", dir, "err", err) },

@@ -10,9 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/mooring-dev/mooring/agent/operators"
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/operators"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // expand spells out the labels that Kubernetes recommends.

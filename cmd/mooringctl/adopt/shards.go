@@ -3,7 +3,7 @@ package adopt
 import (
 	"slices"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 func (c *cluster) database() string { return c.operator.Database(c.pods[0].Labels) }

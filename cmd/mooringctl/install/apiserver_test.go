@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/apiserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 )
 
 // testTimeout only ends a test that would otherwise hang.

@@ -17,7 +17,7 @@ import (
 	certutil "k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/mooringctl/certs"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/install/certs"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/install"
-	"github.com/mooring-dev/mooring/cmd/mooringctl/kube"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands"
 )
 
 func TestRealAPIServerGitOps(t *testing.T) {
@@ -19,7 +19,7 @@ func TestRealAPIServerGitOps(t *testing.T) {
 	t.Chdir(t.TempDir())
 	mooring := func(args ...string) string {
 		var out, errOut strings.Builder
-		cmd := kube.Command("kubectl mooring", "v1.0.0", &out, &errOut)
+		cmd := commands.Command("kubectl mooring", "v1.0.0", &out, &errOut)
 		cmd.SetArgs(append(args, "--kubeconfig", server.Kubeconfig, "--request-timeout", "5m"))
 		require.NoError(t, cmd.ExecuteContext(t.Context()), "%s%s", &out, &errOut)
 		return out.String()
@@ -46,7 +46,7 @@ func TestOlderAPIServersWithDailyCommands(t *testing.T) {
 		// Most of these commands also fail because there is no agent or database, so only their output is checked.
 		mooring := func(args string) string {
 			var out strings.Builder
-			cmd := kube.Command("kubectl mooring", "v1.0.0", &out, &out)
+			cmd := commands.Command("kubectl mooring", "v1.0.0", &out, &out)
 			cmd.SetArgs(append(strings.Fields(args), "-n", "shop", "--kubeconfig", server.Kubeconfig))
 			err := cmd.ExecuteContext(t.Context())
 			t.Logf("%s\n%s%v", args, &out, err)

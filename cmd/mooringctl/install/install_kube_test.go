@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/mooring-dev/mooring/cmd/mooringctl/certs"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/install/certs"
 )
 
 // The subtests share one server, because it takes several seconds to start.

@@ -15,7 +15,7 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 )
 
 // testSecureMetrics lets a real Prometheus scrape the controller with the settings of the ServiceMonitor.

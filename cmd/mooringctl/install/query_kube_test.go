@@ -21,10 +21,10 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/cmd/internal/rig/apiserver"
-	"github.com/mooring-dev/mooring/controller/query"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/apiserver"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // sessionAgent is the agent of node1, with a pod named db-0 in two namespaces.

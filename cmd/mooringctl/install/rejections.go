@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/controller/faults"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/faultspec"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // A storedExperiment is an experiment that has yet to start, or that a schedule or a workflow will create.
@@ -64,11 +64,11 @@ func (c *Cluster) rejections(ctx context.Context, requireVerified bool) (lines [
 			return nil, err
 		}
 		for _, e := range own {
-			damage := faults.UnacceptedDamage(&e.spec, state.Engine(policy.Spec.Engine), pods, requireVerified)
+			damage := faultspec.UnacceptedDamage(&e.spec, state.Engine(policy.Spec.Engine), pods, requireVerified)
 			if damage != "" {
 				lines = append(lines, e.source+": "+damage)
 			}
-			for _, reason := range faults.UnmetNeeds(&e.spec, policy) {
+			for _, reason := range faultspec.UnmetNeeds(&e.spec, policy) {
 				lines = append(lines, e.source+": "+reason)
 			}
 		}
@@ -143,7 +143,7 @@ func (l templateLibrary) experimentsOf(owner client.Object, workflow *v1alpha1.C
 		if template == nil {
 			continue
 		}
-		if spec, err := faults.FromTemplate(template, &x); err == nil {
+		if spec, err := faultspec.FromTemplate(template, &x); err == nil {
 			all = append(all, storedExperiment{sourceOf(owner) + ", experiment " + x.Name, owner.GetNamespace(), spec})
 		}
 	}

@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 )
 
 // oldCluster is an API server of an earlier release with the real controller.

@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
 
-	"github.com/mooring-dev/mooring/controller/crd"
+	"github.com/mooring-dev/mooring/controller/api/crds"
 )
 
 // lenientKinds are the kinds for which the CLI has always accepted some spellings that the API server rejects. It sends
@@ -57,7 +57,7 @@ func (d *Document) normalize(path string, value any, s *schema.Structural) any {
 // Warnings returns the spellings that Decode accepts but the API server rejects, with their positions. Call it only
 // for a document that Decode has accepted.
 func (d *Document) Warnings() []string {
-	definition, err := crd.Load(d.Kind)
+	definition, err := crds.Load(d.Kind)
 	if err != nil {
 		return nil
 	}

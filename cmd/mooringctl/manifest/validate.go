@@ -19,8 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/mooring-dev/mooring/controller/crd"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/crds"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // resources returns an empty object of each Mooring kind.
@@ -94,7 +94,7 @@ func (d *Document) validate() (runtime.Object, []problem, error) {
 		kinds := slices.Sorted(maps.Keys(resources()))
 		return nil, []problem{{"kind", notOneOf(d.Kind, kinds)}}, nil
 	}
-	definition, err := crd.Load(d.Kind)
+	definition, err := crds.Load(d.Kind)
 	if err != nil {
 		return nil, nil, err
 	}

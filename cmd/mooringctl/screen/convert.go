@@ -3,10 +3,10 @@ package screen
 import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/explain"
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/agent/trend"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 )
 
 // Samples converts an agent's counters to one sample per instance.

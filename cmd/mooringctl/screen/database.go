@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 func TestALargeDatabaseFitsOnAScreen(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/explain"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 )
 
 // Diagnosis renders the output of `kubectl mooring diagnose`.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/explain"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 

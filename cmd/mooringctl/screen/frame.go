@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/agent/trend"
-	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // Frame is one refresh of `mooringctl top`. Times are in seconds and rates are per second.

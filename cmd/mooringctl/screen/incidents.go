@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
 )
 
 // Incidents renders the incidents of instances, by their name, in the order of their start. Unless d is brief, each

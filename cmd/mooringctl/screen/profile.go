@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/profile"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/resources/profile"
 )
 
 // shades show an hour's usage relative to the peak. They differ in height, so the chart needs no color.

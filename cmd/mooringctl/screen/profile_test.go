@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/profile"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/resources/profile"
 )
 
 // office is a week that is busy on working days, of which Sunday is not known yet.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/mooring-dev/mooring/agent/profile"
+	"github.com/mooring-dev/mooring/agent/resources/profile"
 )
 
 // Progress is the state of a long operation, with the instance's current limits and usage. A metric of 0

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // pathColumns is the width of the bars of a path.

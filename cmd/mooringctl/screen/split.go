@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/sqltext"
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/agent/trend"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
 const (

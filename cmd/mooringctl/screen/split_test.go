@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/agent/trend"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
 )
 
 func TestTopShowsTheSplitBatchesAndUnfinishedStatements(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/agent/trend"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
 )
 
 // DefaultTransactions is the number of transaction templates that top shows by default.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // Size formats bytes with a Kubernetes suffix. It uses the largest unit that is exact or leaves at least two digits.

@@ -1,8 +1,8 @@
 package screen
 
 import (
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/agent/state"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // unknown replaces a value that the agent could not read.

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // The CPU limits of the orders pods, in millicores. The first is low enough to throttle on a busy emulated node, and all
@@ -167,7 +167,7 @@ func (a *autoscaling) automaticResizes(ctx context.Context) ([]v1alpha1.Instance
 	var list v1alpha1.InstanceResizeList
 	c, err := a.mooring()
 	if err == nil {
-		err = c.List(ctx, &list, client.InNamespace(testbed.Namespace), client.HasLabels{"mooring.dev/autoscale"})
+		err = c.List(ctx, &list, client.InNamespace(cluster.Namespace), client.HasLabels{"mooring.dev/autoscale"})
 	}
 	return list.Items, err
 }
@@ -175,7 +175,7 @@ func (a *autoscaling) automaticResizes(ctx context.Context) ([]v1alpha1.Instance
 func (a *autoscaling) setLimits(ctx context.Context, millicores int) error {
 	patch := fmt.Sprintf(`{"spec":{"containers":[{"name":"postgresql","resources":{"limits":{"cpu":"%dm"}}}]}}`, millicores)
 	for _, pod := range ordersPods() {
-		if _, err := a.Kubectl(ctx, "patch", "pod", pod, "-n", testbed.Namespace, "--subresource", "resize", "-p", patch); err != nil {
+		if _, err := a.Kubectl(ctx, "patch", "pod", pod, "-n", cluster.Namespace, "--subresource", "resize", "-p", patch); err != nil {
 			return err
 		}
 	}
@@ -199,14 +199,14 @@ func (a *autoscaling) totalRestarts(ctx context.Context) (total int32, err error
 }
 
 func (a *autoscaling) showInstances(ctx context.Context) {
-	out, _ := a.program(ctx, a.ctl(), "instances", "-n", testbed.Namespace) // the output includes any error
-	a.show("kubectl mooring instances -n "+testbed.Namespace, out)
+	out, _ := a.program(ctx, a.ctl(), "instances", "-n", cluster.Namespace) // the output includes any error
+	a.show("kubectl mooring instances -n "+cluster.Namespace, out)
 }
 
 func (a *autoscaling) showState(ctx context.Context) {
 	a.showInstances(ctx)
 	for _, command := range []string{"get instanceresizes -o yaml", "get events"} {
-		out, _ := a.Kubectl(ctx, append(strings.Fields(command), "-n", testbed.Namespace)...)
+		out, _ := a.Kubectl(ctx, append(strings.Fields(command), "-n", cluster.Namespace)...)
 		a.show("kubectl "+command, out)
 	}
 	stat, err := a.control(ctx, "orders-0", "cpu.max", "cpu.stat")
@@ -215,6 +215,6 @@ func (a *autoscaling) showState(ctx context.Context) {
 
 func (a *autoscaling) cleanUp(ctx context.Context) error {
 	err := a.configure(ctx, "null")
-	_, deleteErr := a.Kubectl(ctx, "delete", "instanceresizes", "-n", testbed.Namespace, "-l", "mooring.dev/autoscale")
+	_, deleteErr := a.Kubectl(ctx, "delete", "instanceresizes", "-n", cluster.Namespace, "-l", "mooring.dev/autoscale")
 	return errors.Join(err, deleteErr, a.setLimits(ctx, originalCPU))
 }

@@ -8,9 +8,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -68,7 +68,7 @@ func (s *stage) leaveOwnCPUs(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(ownCPUs)); err != nil {
 		return err
 	}
-	if err := s.PodReady(ctx, testbed.Namespace, "alone-0"); err != nil {
+	if err := s.PodReady(ctx, cluster.Namespace, "alone-0"); err != nil {
 		return err
 	}
 	was, err := s.control(ctx, "alone-0", "cpuset.cpus.effective", "cpuset.mems.effective")
@@ -85,7 +85,7 @@ func (s *stage) leaveOwnCPUs(ctx context.Context) error {
 	}
 	if err := s.Eventually(ctx, "the agent to leave alone-0 to the kubelet", func(ctx context.Context) error {
 		var p v1alpha1.DatabasePolicy
-		if err := c.Get(ctx, types.NamespacedName{Namespace: testbed.Namespace, Name: "alone"}, &p); err != nil {
+		if err := c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: "alone"}, &p); err != nil {
 			return err
 		}
 		if says := condition(p.Status.Conditions, v1alpha1.PolicyApplied).Message; !strings.Contains(says, "the kubelet gave its pod CPUs") {

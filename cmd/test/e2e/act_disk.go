@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
 const replicaTarget = "{policy: orders, pods: [orders-1]}"
@@ -24,7 +24,7 @@ func (s *stage) lacksBTF(ctx context.Context) bool {
 func (s *stage) fillDisk(ctx context.Context) error {
 	const name = "no-temporary-files"
 	manifest := func(name, fault string) string {
-		return experimentText(name, testbed.Namespace, replicaTarget, "fault: {"+fault+": {path: base/pgsql_tmp}}\n  duration: 5m")
+		return experimentText(name, cluster.Namespace, replicaTarget, "fault: {"+fault+": {path: base/pgsql_tmp}}\n  duration: 5m")
 	}
 	if _, err := s.PostgreSQL(ctx, "orders-1", spill); err != nil {
 		return fmt.Errorf("before the fault: %w", err)
@@ -53,7 +53,7 @@ func (s *stage) fillDisk(ctx context.Context) error {
 const diskDelay = 500 * time.Millisecond
 
 func diskDelayExperiment(name, target string) string {
-	return experimentText(name, testbed.Namespace, target,
+	return experimentText(name, cluster.Namespace, target,
 		fmt.Sprintf("fault: {diskDelay: {delay: %v}}\n  duration: 40s\n  onControlLoss: ContinueUntilDeadline", diskDelay))
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 )
 
 // storePod is a Guaranteed Redis that needs 48Mi to start, and has 32Mi.
@@ -60,7 +60,7 @@ func (s *stage) endCrashLoop(ctx context.Context) error {
 	if err := s.awaitStore(ctx, 100, 64); err != nil {
 		return err
 	}
-	if _, err := s.Kubectl(ctx, "delete", "pod", "store-0", "-n", testbed.Namespace); err != nil {
+	if _, err := s.Kubectl(ctx, "delete", "pod", "store-0", "-n", cluster.Namespace); err != nil {
 		return err
 	}
 	if err := s.Apply(ctx, []byte(storePod)); err != nil {
@@ -98,7 +98,7 @@ func (s *stage) growOnFullNode(ctx context.Context) error {
 	s.figures.Equal("CPU request on the full node",
 		float64(pod.Spec.Containers[0].Resources.Requests.Cpu().MilliValue()), "m", 180)
 	// kubectl waits until the node has capacity for the next case.
-	_, err = s.Kubectl(ctx, "delete", "-n", testbed.Namespace, "databasepolicy/store", "pod/store-0", "pod/filler")
+	_, err = s.Kubectl(ctx, "delete", "-n", cluster.Namespace, "databasepolicy/store", "pod/store-0", "pod/filler")
 	return err
 }
 
@@ -112,7 +112,7 @@ func (s *stage) fillNode(ctx context.Context, unrequested int64) error {
 	if err := s.Apply(ctx, fmt.Appendf(nil, fillerPod, capacity-requested-unrequested)); err != nil {
 		return err
 	}
-	return s.PodReady(ctx, testbed.Namespace, "filler")
+	return s.PodReady(ctx, cluster.Namespace, "filler")
 }
 
 func (s *stage) sumMillicores(ctx context.Context, kind, path string) (sum int64, err error) {

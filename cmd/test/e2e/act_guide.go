@@ -13,8 +13,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // followGuide goes from an empty cluster to a diagnosis and a report with the commands of the tutorials.
@@ -25,7 +25,7 @@ func (s *stage) followGuide(ctx context.Context) error {
 	}
 	start := time.Now()
 	var transcript bytes.Buffer
-	cmd := s.userCommand(ctx, "bash", "-c", transcriptScript(blocks, testbed.Timeout))
+	cmd := s.userCommand(ctx, "bash", "-c", transcriptScript(blocks, cluster.Timeout))
 	cmd.Stdout = io.MultiWriter(os.Stdout, &transcript)
 	cmd.Stderr = cmd.Stdout
 	if err := errors.Join(cmd.Run(), s.keep("getting-started.txt", transcript.Bytes())); err != nil {
@@ -35,7 +35,7 @@ func (s *stage) followGuide(ctx context.Context) error {
 	if err := s.checkGuideResult(ctx); err != nil {
 		return err
 	}
-	_, err = s.Kubectl(ctx, "delete", "chaosexperiments,databasepolicies", "--all", "-n", testbed.Namespace, timeoutFlag())
+	_, err = s.Kubectl(ctx, "delete", "chaosexperiments,databasepolicies", "--all", "-n", cluster.Namespace, timeoutFlag())
 	return err
 }
 
@@ -46,7 +46,7 @@ func (s *stage) checkGuideResult(ctx context.Context) error {
 	}
 	var policies v1alpha1.DatabasePolicyList
 	var experiments v1alpha1.ChaosExperimentList
-	shop := client.InNamespace(testbed.Namespace)
+	shop := client.InNamespace(cluster.Namespace)
 	if err := errors.Join(c.List(ctx, &policies, shop), c.List(ctx, &experiments, shop)); err != nil {
 		return err
 	}

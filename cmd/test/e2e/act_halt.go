@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const longDelay = `

@@ -16,8 +16,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
 // agentTuning adapts the agent to one emulated node. Its CPUs are about 15 times slower than a server's,
@@ -44,7 +44,7 @@ func (s *stage) install(ctx context.Context) error {
 	if _, err := s.Kubectl(ctx, "cordon", node.Name); err != nil {
 		return err
 	}
-	if _, err := s.plugin(ctx, "install", "--registry", testbed.Registry, "--wait=false",
+	if _, err := s.plugin(ctx, "install", "--registry", cluster.Registry, "--wait=false",
 		"--webhook", "--page", "--node-faults", "node-isolate,node-restart"); err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (s *stage) checkInstallation(ctx context.Context, controllers int32) error 
 		return err
 	}
 	for name, pod := range map[string]corev1.PodSpec{ds.Name: ds.Spec.Template.Spec, deploy.Name: deploy.Spec.Template.Spec} {
-		want := testbed.Registry + "/" + name + ":" + s.Build.Version.Tag()
+		want := cluster.Registry + "/" + name + ":" + s.Build.Version.Tag()
 		s.figures.Equal(name+" has the packaged image", truth(pod.Containers[0].Image == want), "", 1)
 	}
 	cpu := ds.Spec.Template.Spec.Containers[0].Resources.Requests.Cpu().MilliValue()
@@ -112,7 +112,7 @@ func (s *stage) checkInstallation(ctx context.Context, controllers int32) error 
 	if err != nil {
 		return err
 	}
-	if _, err := s.plugin(ctx, "install", "--registry", testbed.Registry); err != nil {
+	if _, err := s.plugin(ctx, "install", "--registry", cluster.Registry); err != nil {
 		return err
 	}
 	after, err := s.revisions(ctx)

@@ -11,9 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // tenant is a database of the highest grade, without a CPU limit.
@@ -102,7 +102,7 @@ func (c *isolationCase) awaitTeller(ctx context.Context) error {
 	}
 	return c.await(ctx, "teller to have its limit", func(attempt context.Context) (err error) {
 		var p v1alpha1.DatabasePolicy
-		if err := api.Get(attempt, types.NamespacedName{Namespace: testbed.Namespace, Name: "teller"}, &p); err != nil {
+		if err := api.Get(attempt, types.NamespacedName{Namespace: cluster.Namespace, Name: "teller"}, &p); err != nil {
 			return err
 		}
 		if p.Status.Ready != 1 || condition(p.Status.Conditions, v1alpha1.ConditionIsolated).Reason != "Enforced" {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
 // leversWork pulls every lever that the story needs and checks that it does what
@@ -80,7 +80,7 @@ func (s *stage) restartServer(ctx context.Context) error {
 	if err := s.Control.Up(ctx); err != nil {
 		return err
 	}
-	return s.PodReady(ctx, testbed.Namespace, "cache-0")
+	return s.PodReady(ctx, cluster.Namespace, "cache-0")
 }
 
 func (s *stage) restartKubelet(ctx context.Context) error {
@@ -150,7 +150,7 @@ func (s *stage) moveFiles(ctx context.Context) error {
 }
 
 func (s *stage) runPrometheus(ctx context.Context) error {
-	p, err := s.StartPrometheus(ctx, "global: {scrape_interval: 1s}\nscrape_configs:\n  - job_name: self\n    static_configs: [{targets: ['"+testbed.PrometheusAddress+"']}]\n")
+	p, err := s.StartPrometheus(ctx, "global: {scrape_interval: 1s}\nscrape_configs:\n  - job_name: self\n    static_configs: [{targets: ['"+cluster.PrometheusAddress+"']}]\n")
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
 // breakNetworks delays and partitions each pod to which the profile gives a network of its own.
@@ -46,7 +46,7 @@ func (s *stage) breakNetwork(ctx context.Context, pod string, c networkCase) err
 		return err
 	}
 	name, target := c.name+"-"+pod, fmt.Sprintf("{policy: %s, pods: [%s]}", p.Labels["app"], pod)
-	if err := s.begin(ctx, name, experimentText(name, testbed.Namespace, target, "fault: "+c.fault+"\n  duration: 5m")); err != nil {
+	if err := s.begin(ctx, name, experimentText(name, cluster.Namespace, target, "fault: "+c.fault+"\n  duration: 5m")); err != nil {
 		return err
 	}
 	for _, address := range addresses {

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const isolatedNode = `
@@ -90,7 +90,7 @@ func (s *stage) patchPolicy(ctx context.Context, name, patch string) error {
 		return err
 	}
 	p := &v1alpha1.DatabasePolicy{}
-	p.Namespace, p.Name = testbed.Namespace, name
+	p.Namespace, p.Name = cluster.Namespace, name
 	if err := c.Patch(ctx, p, client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
 		return fmt.Errorf("change policy %q: %w", name, err)
 	}

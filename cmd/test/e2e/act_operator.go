@@ -12,21 +12,21 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // operate uses the plug-in of kubectl as an operator would, and looks at what
 // Mooring itself needs.
 func (s *stage) operate(ctx context.Context) error {
 	file := filepath.Join(s.Dir, "planned.yaml")
-	text := experimentText("by-file", testbed.Namespace, "{policy: orders, role: replica}", freezeRest)
+	text := experimentText("by-file", cluster.Namespace, "{policy: orders, role: replica}", freezeRest)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("write experiment: %w", err)
 	}
 	// The plugin deletes its own dry runs, so the wait command needs one that was applied.
-	applied := experimentText("planned", testbed.Namespace, "{policy: orders, role: replica}", "fault: {networkDelay: {delay: 100ms}}\n  duration: 5s\n  dryRun: true")
+	applied := experimentText("planned", cluster.Namespace, "{policy: orders, role: replica}", "fault: {networkDelay: {delay: 100ms}}\n  duration: 5s\n  dryRun: true")
 	if err := s.Apply(ctx, []byte(applied)); err != nil {
 		return err
 	}
@@ -36,12 +36,12 @@ func (s *stage) operate(ctx context.Context) error {
 	}{
 		{"orders", []string{"status", "-A"}},
 		{"statements-fentry", []string{"doctor", node.Name}},
-		{"orders-", []string{"chaos", "run", "-n", testbed.Namespace, "--policy", "orders", "--role", "replica", "--fault", "net-delay", "--set", "delay=100ms",
+		{"orders-", []string{"chaos", "run", "-n", cluster.Namespace, "--policy", "orders", "--role", "replica", "--fault", "net-delay", "--set", "delay=100ms",
 			"--set", "replication=true", "--duration", "5s", "--name", "dry", "--dry-run", "--watch"}},
-		{"planned", []string{"wait", "experiment", "planned", "-n", testbed.Namespace, timeoutFlag()}},
+		{"planned", []string{"wait", "experiment", "planned", "-n", cluster.Namespace, timeoutFlag()}},
 		{"orders-", []string{"plan", file}},
 		{"orders-0", []string{"get", "instances", "-A", "-o", "wide"}},
-		{"numa", []string{"describe", "instance", "orders-0", "-n", testbed.Namespace}},
+		{"numa", []string{"describe", "instance", "orders-0", "-n", cluster.Namespace}},
 	} {
 		out, err := s.program(ctx, s.ctl(), c.args...)
 		if err != nil {
@@ -68,20 +68,20 @@ func (s *stage) operate(ctx context.Context) error {
 
 // release has somebody who may only change experiments try to let a suspended one begin.
 func (s *stage) release(ctx context.Context) error {
-	if err := s.Apply(ctx, []byte(experimentText("tomorrow", testbed.Namespace, "{policy: orders, role: replica}", "fault: {freeze: {}}\n  duration: 5s\n  suspend: true"))); err != nil {
+	if err := s.Apply(ctx, []byte(experimentText("tomorrow", cluster.Namespace, "{policy: orders, role: replica}", "fault: {freeze: {}}\n  duration: 5s\n  suspend: true"))); err != nil {
 		return err
 	}
-	if _, err := s.Kubectl(ctx, "create", "rolebinding", "-n", testbed.Namespace, "operators", "--clusterrole=mooring-operator", "--user=olga"); err != nil {
+	if _, err := s.Kubectl(ctx, "create", "rolebinding", "-n", cluster.Namespace, "operators", "--clusterrole=mooring-operator", "--user=olga"); err != nil {
 		return err
 	}
 	if err := s.Eventually(ctx, "the role binding to take effect", func(ctx context.Context) error {
-		_, err := s.Kubectl(ctx, "auth", "can-i", "patch", "chaosexperiments", "-n", testbed.Namespace, "--as=olga")
+		_, err := s.Kubectl(ctx, "auth", "can-i", "patch", "chaosexperiments", "-n", cluster.Namespace, "--as=olga")
 		return err
 	}); err != nil {
 		return err
 	}
 	change := func(spec string) (string, error) {
-		return s.Kubectl(ctx, "patch", "chaos", "-n", testbed.Namespace, "tomorrow", "--as=olga", "--type=merge", "-p", `{"spec":{`+spec+`}}`)
+		return s.Kubectl(ctx, "patch", "chaos", "-n", cluster.Namespace, "tomorrow", "--as=olga", "--type=merge", "-p", `{"spec":{`+spec+`}}`)
 	}
 	_, err := change(`"suspend":false`)
 	s.say("an operator lets a suspended experiment begin: %v", err)
@@ -102,13 +102,13 @@ func (s *stage) reported(ctx context.Context) error {
 	const name = "replica-behind"
 	var out string
 	err := s.Eventually(ctx, "the report of "+name, func(ctx context.Context) (err error) {
-		out, err = s.program(ctx, s.ctl(), "chaos", "report", name, "-n", testbed.Namespace)
+		out, err = s.program(ctx, s.ctl(), "chaos", "report", name, "-n", cluster.Namespace)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	s.show("kubectl mooring chaos report "+name+" -n "+testbed.Namespace, out)
+	s.show("kubectl mooring chaos report "+name+" -n "+cluster.Namespace, out)
 	s.figures.Equal("the report names its target", truth(strings.Contains(out, "orders-1") || strings.Contains(out, "orders-2")), "", 1)
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 )
 
 // pageURL is where kubectl forwards the page to.
@@ -24,8 +24,8 @@ var reportLink = regexp.MustCompile(`reports/[^"/]+/[^"/]+/html`)
 // see the databases and of somebody who may not.
 func (s *stage) lookAtPage(ctx context.Context) error {
 	for _, args := range [][]string{
-		{"create", "serviceaccount", "-n", testbed.Namespace, "dba"}, {"create", "serviceaccount", "-n", testbed.Namespace, "guest"},
-		{"create", "clusterrolebinding", "dba", "--clusterrole=cluster-admin", "--serviceaccount=" + testbed.Namespace + ":dba"},
+		{"create", "serviceaccount", "-n", cluster.Namespace, "dba"}, {"create", "serviceaccount", "-n", cluster.Namespace, "guest"},
+		{"create", "clusterrolebinding", "dba", "--clusterrole=cluster-admin", "--serviceaccount=" + cluster.Namespace + ":dba"},
 	} {
 		if _, err := s.Kubectl(ctx, args...); err != nil {
 			return err
@@ -42,7 +42,7 @@ func (s *stage) lookAtPage(ctx context.Context) error {
 		_ = forward.Wait() // it was killed
 	}()
 	for who, sees := range map[string]bool{"dba": true, "guest": false} {
-		token, err := s.Kubectl(ctx, "create", "token", "-n", testbed.Namespace, who)
+		token, err := s.Kubectl(ctx, "create", "token", "-n", cluster.Namespace, who)
 		if err != nil {
 			return err
 		}

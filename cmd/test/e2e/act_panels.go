@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/cmd/test/internal/panels"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/cmd/test/monitoring/panels"
 )
 
 // askPanels asks Prometheus those queries of the dashboards that need a node like this one to have
@@ -21,9 +21,9 @@ func (s *stage) askPanels(ctx context.Context) error {
 		return q.Needs == "" || lacksPressure || lacksBlockLatency
 	})
 	asked := len(empty)
-	for end := time.Now().Add(testbed.Timeout); ; time.Sleep(time.Second) {
+	for end := time.Now().Add(cluster.Timeout); ; time.Sleep(time.Second) {
 		// Some are of what was written to a disk within the last minute, and of waiting for that.
-		if _, err := s.Kubectl(ctx, "exec", "-n", testbed.Namespace, "ledger-0", "--", "dd", "if=/dev/zero", "of=/var/lib/mysql/copy", "bs=64k", "count=1", "conv=fsync"); err != nil {
+		if _, err := s.Kubectl(ctx, "exec", "-n", cluster.Namespace, "ledger-0", "--", "dd", "if=/dev/zero", "of=/var/lib/mysql/copy", "bs=64k", "count=1", "conv=fsync"); err != nil {
 			return err
 		}
 		var errs []error

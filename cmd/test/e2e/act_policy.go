@@ -10,8 +10,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // policies declare the databases. A single Redis has no majority to keep: its
@@ -59,11 +59,11 @@ func (s *stage) declare(ctx context.Context) error {
 	took := time.Since(begun).Seconds()
 	s.say("all policies are applied %.1f s after they were made", took)
 	s.figures.Noted("policies applied: found, declared, pinned", "s", took)
-	out, err := s.program(ctx, s.ctl(), "instances", "-n", testbed.Namespace)
+	out, err := s.program(ctx, s.ctl(), "instances", "-n", cluster.Namespace)
 	if err != nil {
 		return err
 	}
-	s.show("kubectl mooring instances -n "+testbed.Namespace, out)
+	s.show("kubectl mooring instances -n "+cluster.Namespace, out)
 	for _, pod := range databasePods() {
 		if err := s.pinned(ctx, pod); err != nil {
 			return err
@@ -81,7 +81,7 @@ func (s *stage) applied(ctx context.Context) error {
 	for name, pods := range map[string]int32{"orders": 3, "ledger": 1, "cache": 1} {
 		if err := s.Eventually(ctx, "policy "+name+" to be applied", func(ctx context.Context) error {
 			var p v1alpha1.DatabasePolicy
-			if err := c.Get(ctx, types.NamespacedName{Namespace: testbed.Namespace, Name: name}, &p); err != nil {
+			if err := c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, &p); err != nil {
 				return err
 			}
 			if p.Status.ObservedGeneration != p.Generation {

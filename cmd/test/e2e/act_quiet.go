@@ -9,9 +9,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mooring-dev/mooring/agent/profile"
-	"github.com/mooring-dev/mooring/agent/state"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/resources/profile"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // unevenPool is above yellow where one of the node's NUMA nodes has half a processor promised, and

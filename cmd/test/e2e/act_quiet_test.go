@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/profile"
+	"github.com/mooring-dev/mooring/agent/resources/profile"
 )
 
 func TestAWeekThatIsMadeUpIsQuietAtThisHour(t *testing.T) {

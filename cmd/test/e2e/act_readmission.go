@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // bypassedStore is a Guaranteed Redis whose limits the agent writes.
@@ -52,11 +52,11 @@ func (s *stage) readmitFullNode(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(bypassedStore)); err != nil {
 		return err
 	}
-	if err := errors.Join(s.PodReady(ctx, testbed.Namespace, "store-0"), s.fillNode(ctx, unrequested)); err != nil {
+	if err := errors.Join(s.PodReady(ctx, cluster.Namespace, "store-0"), s.fillNode(ctx, unrequested)); err != nil {
 		return err
 	}
 	for _, state := range []string{"--for=jsonpath={.status.ready}=1", "--for=condition=" + v1alpha1.PolicyApplied} {
-		if _, err := s.Kubectl(ctx, "wait", "-n", testbed.Namespace, "databasepolicy/store", state, timeoutFlag()); err != nil {
+		if _, err := s.Kubectl(ctx, "wait", "-n", cluster.Namespace, "databasepolicy/store", state, timeoutFlag()); err != nil {
 			return err
 		}
 	}
@@ -99,7 +99,7 @@ func (s *stage) readmitFullNode(ctx context.Context) error {
 	s.figures.Equal("pods that ended on a full node after two kubelet restarts", float64(ended), "", 0)
 	s.figures.Equal("CPU limit in the status of the grown pod", float64(reported.Limits.Cpu().MilliValue()), "m", 400)
 	s.figures.Equal("CPU request in the status of the grown pod", float64(reported.Requests.Cpu().MilliValue()), "m", requested)
-	_, err = s.Kubectl(ctx, "delete", "-n", testbed.Namespace,
+	_, err = s.Kubectl(ctx, "delete", "-n", cluster.Namespace,
 		"instanceresize/store-grown", "databasepolicy/store", "pod/store-0", "pod/filler")
 	return err
 }
@@ -115,7 +115,7 @@ func (s *stage) runningContainers(ctx context.Context) (map[string]string, error
 		if p.Status.Phase != corev1.PodRunning {
 			continue
 		}
-		if running[p.Name] = string(p.UID); p.Namespace == testbed.Namespace {
+		if running[p.Name] = string(p.UID); p.Namespace == cluster.Namespace {
 			running[p.Name] += "/" + containerOf(p)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // upgradeActs are the story of -from: the last release is upgraded to the programs just built,
@@ -48,7 +48,7 @@ func (s *stage) installOlder(ctx context.Context) error {
 // awaitAdmission waits until the API server accepts Mooring's resources. Before Kubernetes 1.30, it rejects them until a
 // new leader has registered its webhook.
 func (s *stage) awaitAdmission(ctx context.Context) error {
-	objects, err := testbed.Objects([]byte(idleSchedule))
+	objects, err := cluster.Objects([]byte(idleSchedule))
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (s *stage) checkDoubled(ctx context.Context) error {
 
 // adopt upgrades an installation that was made with Kustomize.
 func (s *stage) adopt(ctx context.Context) error {
-	if _, err := s.plugin(ctx, "install", "--registry", testbed.Registry); err != nil {
+	if _, err := s.plugin(ctx, "install", "--registry", cluster.Registry); err != nil {
 		return err
 	}
 	return s.awaitAdmission(ctx)

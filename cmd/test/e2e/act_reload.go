@@ -11,9 +11,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const grownCache = `
@@ -114,7 +114,7 @@ func (s *stage) reloadDuringFault(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	manifest := experimentText(name, testbed.Namespace, "{policy: orders, pods: ["+pod+"]}",
+	manifest := experimentText(name, cluster.Namespace, "{policy: orders, pods: ["+pod+"]}",
 		"fault: {cpuThrottle: {cpu: 100m}}\n  duration: 10m")
 	if err := errors.Join(s.begin(ctx, name, manifest), s.reload(ctx)); err != nil {
 		return err

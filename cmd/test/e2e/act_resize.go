@@ -13,8 +13,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const doubled = `
@@ -89,7 +89,7 @@ func (s *stage) approvePrimary(ctx context.Context, name string) error {
 	if err := s.asksForPrimary(ctx, name); err != nil {
 		return err
 	}
-	out, err := s.request(ctx, "resize", "approve", name, "-n", testbed.Namespace)
+	out, err := s.request(ctx, "resize", "approve", name, "-n", cluster.Namespace)
 	s.show("resize approve "+name, out)
 	return err
 }
@@ -102,7 +102,7 @@ func (s *stage) asksForPrimary(ctx context.Context, name string) error {
 	}
 	return s.Eventually(ctx, "resize "+name+" to wait for its primary", func(ctx context.Context) error {
 		r := &v1alpha1.InstanceResize{}
-		if err := c.Get(ctx, types.NamespacedName{Namespace: testbed.Namespace, Name: name}, r); err != nil {
+		if err := c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, r); err != nil {
 			return err
 		}
 		if r.Status.Next != "orders-0" || r.Status.Progress != "2/3" {
@@ -122,7 +122,7 @@ func (s *stage) resized(ctx context.Context, name string) (*v1alpha1.InstanceRes
 	}
 	r := &v1alpha1.InstanceResize{}
 	return r, s.Eventually(ctx, "resize "+name+" to be over", func(ctx context.Context) error {
-		if err := c.Get(ctx, types.NamespacedName{Namespace: testbed.Namespace, Name: name}, r); err != nil {
+		if err := c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, r); err != nil {
 			return err
 		}
 		switch r.Status.Phase {
@@ -203,7 +203,7 @@ func (s *stage) compareWriters(ctx context.Context) error {
 		files = slices.Concat(files, s.cgroupFiles(cgroup, "cpu.max"), s.cgroupFiles(cgroup, "memory.max"))
 	}
 	kubelet, err := s.timeWrites(ctx, files, func() error {
-		_, err := s.Kubectl(ctx, "patch", "pod", "ledger-0", "-n", testbed.Namespace, "--subresource", "resize", "-p",
+		_, err := s.Kubectl(ctx, "patch", "pod", "ledger-0", "-n", cluster.Namespace, "--subresource", "resize", "-p",
 			`{"spec":{"containers":[{"name":"mariadb","resources":{"limits":{"cpu":"600m","memory":"320Mi"}}}]}}`)
 		return err
 	})

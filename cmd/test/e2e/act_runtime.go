@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
 // places are the files that say where a container is.
@@ -64,7 +64,7 @@ func (s *stage) tellByCRI(ctx context.Context) error {
 	if err := s.limitsAre(ctx, "and it has its limits", "10000 100000", "67108864"); err != nil {
 		return err
 	}
-	if _, err := s.Kubectl(ctx, "patch", "pod", "cache-0", "-n", testbed.Namespace, "--subresource", "resize", "-p",
+	if _, err := s.Kubectl(ctx, "patch", "pod", "cache-0", "-n", cluster.Namespace, "--subresource", "resize", "-p",
 		`{"spec":{"containers":[{"name":"redis","resources":{"requests":{"cpu":"150m","memory":"80Mi"},"limits":{"cpu":"150m","memory":"80Mi"}}}]}}`); err != nil {
 		return err
 	}

@@ -7,10 +7,10 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // ledgerLogin lets the agent log in to ledger's server.
@@ -131,7 +131,7 @@ func agentMetrics(ctx context.Context) (string, error) {
 
 // fillCache gives ledger-0 512 MiB, and more page cache than half of that.
 func (s *stage) fillCache(ctx context.Context) error {
-	if _, err := s.Kubectl(ctx, "patch", "pod", "ledger-0", "-n", testbed.Namespace, "--subresource", "resize", "-p",
+	if _, err := s.Kubectl(ctx, "patch", "pod", "ledger-0", "-n", cluster.Namespace, "--subresource", "resize", "-p",
 		`{"spec":{"containers":[{"name":"mariadb","resources":{"limits":{"memory":"512Mi"}}}]}}`); err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (s *stage) fillCache(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if _, err := s.Kubectl(ctx, "exec", "-n", testbed.Namespace, "ledger-0", "--",
+	if _, err := s.Kubectl(ctx, "exec", "-n", cluster.Namespace, "ledger-0", "--",
 		"dd", "if=/dev/zero", "of=/var/lib/mysql/large", "bs=1M", "count=300", "conv=fsync"); err != nil {
 		return err
 	}

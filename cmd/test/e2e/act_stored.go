@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 )
 
 // storedCPU is above the limit with which the ledger pod starts.
@@ -157,5 +157,5 @@ func (d *storedData) read(ctx context.Context, item storedItem) (string, error) 
 
 // inNamespace runs kubectl or its plugin in the namespace of the databases.
 func (d *storedData) inNamespace(ctx context.Context, command string) (string, error) {
-	return d.program(ctx, d.packaged("kubectl"), strings.Fields(command+" -n "+testbed.Namespace)...)
+	return d.program(ctx, d.packaged("kubectl"), strings.Fields(command+" -n "+cluster.Namespace)...)
 }

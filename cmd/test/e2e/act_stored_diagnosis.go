@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 var (

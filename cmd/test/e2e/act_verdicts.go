@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
 )
 
 // verdictClient runs in a pod, because network faults spare the node. It uses the primary of orders and the cache.
@@ -98,7 +98,7 @@ func (s *stage) checkVerdicts(ctx context.Context) error {
 			s.figures.Equal("verdict for "+c.what+" is not Undisturbed", truth(v.Outcome != v1alpha1.OutcomeUndisturbed), "", 1)
 		}
 		for _, format := range []string{"html", "json"} {
-			text, err := s.program(ctx, s.ctl(), "chaos", "report", c.name, "-n", testbed.Namespace, "-o", format)
+			text, err := s.program(ctx, s.ctl(), "chaos", "report", c.name, "-n", cluster.Namespace, "-o", format)
 			if err := errors.Join(err, s.keep(c.name+"."+format, []byte(text))); err != nil {
 				return err
 			}

@@ -11,8 +11,8 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const webhookName = "mooring-webhook"
@@ -84,10 +84,10 @@ func (s *stage) usersRecorded(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(idleSchedule)); err != nil {
 		return err
 	}
-	if _, err := s.Kubectl(ctx, "delete", "chaosschedule", "idle", "-n", testbed.Namespace, "--wait=false"); err != nil {
+	if _, err := s.Kubectl(ctx, "delete", "chaosschedule", "idle", "-n", cluster.Namespace, "--wait=false"); err != nil {
 		return err
 	}
-	out, err := s.Kubectl(ctx, "get", "events", "-n", testbed.Namespace, "-o", "jsonpath={.items[*].message}",
+	out, err := s.Kubectl(ctx, "get", "events", "-n", cluster.Namespace, "-o", "jsonpath={.items[*].message}",
 		"--field-selector", "involvedObject.name=idle,reason=Deleted")
 	if err == nil && strings.Count(out, "by ") == strings.Count(out, "by unknown user") {
 		err = fmt.Errorf("the events say %q", out)
@@ -126,6 +126,6 @@ func (s *stage) fill(ctx context.Context) error {
 	s.say("pool: %d node, of which %d above the red line; %s", p.Status.Nodes, p.Status.Levels.Red, condition(p.Status.Conditions, v1alpha1.PoolSeparated).Message)
 	s.figures.Equal("the node is above the red line of its pool", float64(p.Status.Levels.Red), "", 1)
 	strangers := condition(p.Status.Conditions, v1alpha1.PoolSeparated).Message
-	s.figures.Equal("the pool names whom it does not admit", truth(strings.Contains(strangers, testbed.Namespace+"/ledger-0")), "", 1)
+	s.figures.Equal("the pool names whom it does not admit", truth(strings.Contains(strangers, cluster.Namespace+"/ledger-0")), "", 1)
 	return nil
 }

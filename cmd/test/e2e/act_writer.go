@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 )
 
 // bypassKubelet has the agent resize a pod that its kubelet could resize. The limits must outlast the kubelet and the
@@ -19,7 +19,7 @@ func (s *stage) bypassKubelet(ctx context.Context) error {
 		return err
 	}
 	const settings = `{"spec":{"resize":{"allowAgent":true,"operatorReaction":"Restart"}}}`
-	_, err = s.Kubectl(ctx, "patch", "databasepolicy/cache", "-n", testbed.Namespace, "--type=merge", "-p", settings)
+	_, err = s.Kubectl(ctx, "patch", "databasepolicy/cache", "-n", cluster.Namespace, "--type=merge", "-p", settings)
 	if err != nil {
 		return err
 	}

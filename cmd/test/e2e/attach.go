@@ -10,16 +10,16 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/mooring-dev/mooring/cmd/internal/release"
+	"github.com/mooring-dev/mooring/cmd/internal/dist/release"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/node"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 	"golang.org/x/sys/unix"
 )
 
 // attach runs a command on a cluster that is up, from within its network
 // namespace.
 func attach(ctx context.Context, o options) (int, error) {
-	cache, err := testbed.OpenCache()
+	cache, err := cluster.OpenCache()
 	if err != nil {
 		return 1, err
 	}
@@ -32,7 +32,7 @@ func attach(ctx context.Context, o options) (int, error) {
 		for _, variable := range userEnv(dir) {
 			name, value, _ := strings.Cut(variable, "=")
 			if name == "PATH" {
-				value = testbed.CLIDir(dir) + ":$PATH"
+				value = cluster.CLIDir(dir) + ":$PATH"
 			}
 			fmt.Printf("export %s=\"%s\"\n", name, value)
 		}
@@ -71,7 +71,7 @@ func attached(ctx context.Context, o options) (int, error) {
 	dir, args := o.args[0], o.args[2:]
 	switch o.args[1] {
 	case "kubectl", "shell":
-		cmd := exec.CommandContext(ctx, filepath.Join(testbed.CLIDir(dir), "kubectl"), args...)
+		cmd := exec.CommandContext(ctx, filepath.Join(cluster.CLIDir(dir), "kubectl"), args...)
 		if o.args[1] == "shell" {
 			// No context: Ctrl-C must stop only the command that runs in the shell.
 			cmd = exec.Command("bash", append([]string{"--norc"}, args...)...)
@@ -91,7 +91,7 @@ func attached(ctx context.Context, o options) (int, error) {
 			return 1, err
 		}
 		for _, m := range o.profile.Members() {
-			err = errors.Join(err, testbed.Load(ctx, b, node.NewClient(m.Address())))
+			err = errors.Join(err, cluster.Load(ctx, b, node.NewClient(m.Address())))
 		}
 		return 0, err
 	case "drill":
@@ -121,16 +121,16 @@ func status(err error) (int, error) {
 }
 
 // build finds the programs under test: beside this one.
-func build(ctx context.Context) (testbed.Build, error) {
+func build(ctx context.Context) (cluster.Build, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return testbed.Build{}, fmt.Errorf("find own program: %w", err)
+		return cluster.Build{}, fmt.Errorf("find own program: %w", err)
 	}
 	bin := filepath.Dir(self)
 	out, err := command(ctx, bin, filepath.Join(bin, release.CLI), "--version")
 	if err != nil {
-		return testbed.Build{}, fmt.Errorf("%w: run make build", err)
+		return cluster.Build{}, fmt.Errorf("%w: run make build", err)
 	}
 	version := out[strings.LastIndexByte(out, ' ')+1:]
-	return testbed.Build{Bin: bin, Source: filepath.Dir(bin), Version: release.Version(version)}, nil
+	return cluster.Build{Bin: bin, Source: filepath.Dir(bin), Version: release.Version(version)}, nil
 }

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/failover"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
 )
 
 // checkSelection rejects unknown names in -acts and -skip before anything starts.
@@ -42,7 +42,7 @@ func (s *stage) runFailover(ctx, running context.Context, o options) error {
 	return nil
 }
 
-func (s *stage) drills(ctx context.Context, b testbed.Build, names string) error {
+func (s *stage) drills(ctx context.Context, b cluster.Build, names string) error {
 	return failover.Run(ctx, failover.Options{
 		Kubeconfig: kubeconfig(s.Dir), Source: b.Source, Reports: s.logs,
 		Figures: &s.figures, Say: s.say,
@@ -58,7 +58,7 @@ func attachedDrills(ctx context.Context, dir, logs, names string) error {
 	if err != nil {
 		return err
 	}
-	s := &stage{begun: time.Now(), logs: logs, Cluster: &testbed.Cluster{Options: testbed.Options{Dir: dir}}}
+	s := &stage{begun: time.Now(), logs: logs, Cluster: &cluster.Cluster{Options: cluster.Options{Dir: dir}}}
 	err = s.drills(ctx, b, names)
 	return errors.Join(err, s.figures.Print(os.Stdout), failedChecks(s.figures.All()))
 }

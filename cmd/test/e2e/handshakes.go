@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 )
 
 // injectedDelay is the network delay of all experiments here. A faster handshake proves that no delay was
@@ -49,7 +49,7 @@ func (h *handshakes) fastBefore(t time.Time) int {
 
 // fastAfter waits for the first fast handshake that starts after t and returns its start time.
 func (h *handshakes) fastAfter(ctx context.Context, t time.Time) (time.Time, error) {
-	for end := time.Now().Add(testbed.Timeout); ctx.Err() == nil && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(cluster.Timeout); ctx.Err() == nil && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		h.mu.Lock()
 		fast := h.fast
 		h.mu.Unlock()

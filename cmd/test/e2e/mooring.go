@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // system is where Mooring itself runs.
@@ -138,7 +138,7 @@ func (s *stage) experiment(ctx context.Context, name string) (*v1alpha1.ChaosExp
 		return nil, err
 	}
 	e := &v1alpha1.ChaosExperiment{}
-	return e, c.Get(ctx, types.NamespacedName{Namespace: testbed.Namespace, Name: name}, e)
+	return e, c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, e)
 }
 
 // over is whether an experiment has come to an end.
@@ -167,7 +167,7 @@ func (s *stage) ended(ctx context.Context, name string) (*v1alpha1.ChaosExperime
 
 // abort ends an experiment before its deadline and waits until it is over.
 func (s *stage) abort(ctx context.Context, name string) (*v1alpha1.ChaosExperiment, error) {
-	if _, err := s.request(ctx, "chaos", "abort", name, "-n", testbed.Namespace); err != nil {
+	if _, err := s.request(ctx, "chaos", "abort", name, "-n", cluster.Namespace); err != nil {
 		return nil, err
 	}
 	return s.ended(ctx, name)

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 )
 
 // olderDir is the folder in that of a run with the sources of the release that is upgraded
@@ -107,7 +107,7 @@ func (s *stage) prepareKustomizations(ctx context.Context) error {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
-		overlay := fmt.Appendf(nil, overlayFormat, testbed.Registry, tag, agentTuning, components)
+		overlay := fmt.Appendf(nil, overlayFormat, cluster.Registry, tag, agentTuning, components)
 		if err := os.WriteFile(filepath.Join(dir, "kustomization.yaml"), overlay, 0o644); err != nil {
 			return err
 		}
@@ -118,5 +118,5 @@ func (s *stage) prepareKustomizations(ctx context.Context) error {
 // loadOlder brings the older programs onto the node.
 func (s *stage) loadOlder(ctx context.Context) error {
 	dir := filepath.Join(s.Dir, olderDir)
-	return testbed.Load(ctx, testbed.Build{Bin: filepath.Join(dir, "bin"), Source: dir, Version: olderDir}, s.Node)
+	return cluster.Load(ctx, cluster.Build{Bin: filepath.Join(dir, "bin"), Source: dir, Version: olderDir}, s.Node)
 }

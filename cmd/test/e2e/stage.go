@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
 	"golang.org/x/sys/unix"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -18,8 +18,8 @@ import (
 // stage is what the acts play on. The embedded cluster has the clients of the
 // API server, of the node and of the databases.
 type stage struct {
-	*testbed.Cluster
-	cache   *testbed.Cache
+	*cluster.Cluster
+	cache   *cluster.Cache
 	begun   time.Time
 	logs    string // the directory of -logs, or ""
 	outage  time.Duration
@@ -27,20 +27,20 @@ type stage struct {
 	cpus    int    // of the node
 	playing []act
 	mu      sync.Mutex
-	figures figure.Set
+	figures lab.Figures
 
 	// resources is made at its first use; before is what the node was like without
 	// Mooring. replicated waits until the replicas are Ready, scraped until
 	// Prometheus has scraped everything.
 	resources  client.Client
-	prometheus *testbed.Prometheus
+	prometheus *cluster.Prometheus
 	before     []string
 	replicated func() error
 	scraped    func() error
 }
 
 // timeoutFlag is the testbed's timeout as a flag of kubectl.
-func timeoutFlag() string { return "--timeout=" + testbed.Timeout.String() }
+func timeoutFlag() string { return "--timeout=" + cluster.Timeout.String() }
 
 // say prints one line of what happened, with the time since the beginning.
 func (s *stage) say(format string, args ...any) {
@@ -64,7 +64,7 @@ func inside(ctx context.Context, o options) (code int, err error) {
 			return 2, err
 		}
 	}
-	if s.cache, err = testbed.OpenCache(); err != nil {
+	if s.cache, err = cluster.OpenCache(); err != nil {
 		return 1, err
 	}
 	defer s.cache.Close()
@@ -74,7 +74,7 @@ func inside(ctx context.Context, o options) (code int, err error) {
 	}
 	dir := o.args[1]
 	fmt.Printf("== the cluster comes up\n")
-	cluster, running, err := testbed.Up(ctx, testbed.Options{
+	cluster, running, err := cluster.Up(ctx, cluster.Options{
 		Cache: s.cache, Dir: dir, Build: b, Profile: o.profile, CPUs: o.cpus, Memory: o.memory, Limit: o.limit, Say: s.say,
 	})
 	s.Cluster = cluster
@@ -188,7 +188,7 @@ func (s *stage) finish(o options, cause error) error {
 }
 
 // failedChecks names the figures that missed their goals.
-func failedChecks(figures []figure.Figure) error {
+func failedChecks(figures []lab.Figure) error {
 	var errs []error
 	for _, f := range figures {
 		if !f.OK {

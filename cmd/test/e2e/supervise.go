@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"golang.org/x/sys/unix"
 )
 
@@ -31,7 +31,7 @@ func supervise(ctx context.Context, o options) (code int, err error) {
 	if os.Geteuid() != 0 {
 		return 2, errors.New("this makes network namespaces and file systems: run it as root")
 	}
-	cache, err := testbed.OpenCache()
+	cache, err := cluster.OpenCache()
 	if err != nil {
 		return 1, err
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/manual"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
 )
 
 // tutorialBlocks returns the sh blocks of both tutorials, which share one shell. Blocks marked bash are not run.
@@ -17,7 +17,7 @@ func tutorialBlocks(source string) (all []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		blocks, err := manual.ShellBlocks(string(page))
+		blocks, err := lab.ShellBlocks(string(page))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}

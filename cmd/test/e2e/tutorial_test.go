@@ -8,13 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/manual"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
 )
 
 func TestOnlyShBlocksAreRunAndTheFirstFailureStops(t *testing.T) {
 	page := strings.ReplaceAll("~~~bash\necho skipped\n~~~\nText\n~~~sh\nA='%s'\n~~~\n~~~sh\ncat <<END\n$A\nEND\n~~~\n"+
 		"~~~sh\nfalse | cat\necho unreachable\n~~~\n", "~", "`")
-	blocks, err := manual.ShellBlocks(page)
+	blocks, err := lab.ShellBlocks(page)
 	require.NoError(t, err)
 	out, err := exec.Command("bash", "-c", transcriptScript(blocks, 0)).Output()
 	require.Error(t, err)
@@ -22,9 +22,9 @@ func TestOnlyShBlocksAreRunAndTheFirstFailureStops(t *testing.T) {
 }
 
 func TestAPageWithoutRunnableBlocksIsRejected(t *testing.T) {
-	_, err := manual.ShellBlocks("```bash\ntrue\n```\n")
+	_, err := lab.ShellBlocks("```bash\ntrue\n```\n")
 	require.ErrorContains(t, err, "no sh code block")
-	_, err = manual.ShellBlocks("```sh\ntrue\n")
+	_, err = lab.ShellBlocks("```sh\ntrue\n")
 	require.ErrorContains(t, err, "not closed")
 }
 

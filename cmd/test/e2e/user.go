@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 )
 
 // workDir is the user's working directory in a run. It starts empty and is outside the checkout.
@@ -20,9 +20,9 @@ func workDir(runDir string) string { return filepath.Join(runDir, "work") }
 // userEnv is the environment of a user who has unpacked the release tarball and pushed its images.
 func userEnv(runDir string) []string {
 	return []string{
-		"PATH=" + testbed.CLIDir(runDir) + ":/usr/local/bin:/usr/bin:/bin",
+		"PATH=" + cluster.CLIDir(runDir) + ":/usr/local/bin:/usr/bin:/bin",
 		"KUBECONFIG=" + kubeconfig(runDir),
-		"REGISTRY=" + testbed.Registry,
+		"REGISTRY=" + cluster.Registry,
 		"NO_PROXY=*", "no_proxy=*",
 	}
 }
@@ -37,7 +37,7 @@ func (s *stage) prepareUser() error {
 
 // packaged returns the path of a program from the release tarball.
 func (s *stage) packaged(program string) string {
-	return filepath.Join(testbed.CLIDir(s.Dir), program)
+	return filepath.Join(cluster.CLIDir(s.Dir), program)
 }
 
 // userCommand returns a command that runs with the user's environment and working directory.

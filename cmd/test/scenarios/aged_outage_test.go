@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // An outage has left the 10-second steps. It is still reported with its blocker.

@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // compareWithExporters watches the servers with Mooring and with an exporter each, and charges both for the CPU that they

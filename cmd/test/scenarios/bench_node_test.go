@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 )
 
 // TestBenchNode measures the agent beside many databases, with 400 connections per instance on average.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // TestBenchRecords times kubectl mooring records for a day of 16 members. They share one agent and this machine's CPUs.
@@ -28,7 +28,7 @@ func TestBenchRecords(t *testing.T) {
 		"absent trace": "--trace-id " + strings.Repeat("1", 32),
 	}
 	testbed.Run(t, testbed.Options{Alone: true, AgentFlags: []string{"--history-min-free=0"}}, func(b *testbed.Bed) {
-		var figures figure.Set
+		var figures lab.Figures
 		defer func() { require.NoError(t, figures.PrintJSON(os.Stderr)) }()
 		var started sync.WaitGroup
 		for i := range members {

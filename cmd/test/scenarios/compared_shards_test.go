@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/controller/browsing"
+	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 const (
@@ -59,7 +59,7 @@ func slowShardBehindGateway(b *testbed.Bed) {
 
 	assert.Equal(b.T, 1, strings.Count(out, "Statement time:"), "the layers are shown once")
 
-	dba, tab := b.User("dba", "mooring-diagnose"), browsing.NewTab(b.T)
+	dba, tab := b.User("dba", "mooring-diagnose"), browser.NewTab(b.T)
 	dba.Await(`2/2 .* account-shard1 .*select amount`, "mooring", "top", "--policy", "account", "--once")
 	tab.Open(startUI(b, dba))
 	tab.Resize(1440, 900)

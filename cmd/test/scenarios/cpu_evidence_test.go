@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
 
 // Reaching the CPU limit and waiting are evidence only if the database's work suffers.

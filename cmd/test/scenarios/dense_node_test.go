@@ -20,9 +20,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 const (
@@ -50,7 +50,7 @@ type denseNode struct {
 	// holders keep the idle connections, because of the limit on descriptors.
 	holders   []*rig.Process
 	unhealthy int
-	figures   figure.Set
+	figures   lab.Figures
 }
 
 // runDenseNode starts the servers without clients, and prints the figures that measure adds.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
 
 // These are measurements, because some incidents are near a noise threshold. The Makefile lists them in INCIDENTS and
-// ROUNDS. docs/benchmarks.md gives the method of the records. Raise a record when a miss is fixed, and never lower one
+// ROUNDS. docs/development/benchmarks.md gives the method of the records. Raise a record when a miss is fixed, and never lower one
 // to make a run pass.
 
 func TestIncidents(t *testing.T) { score(t, ledgerIncidents(), expect.Record{Right: 24, Of: 24}) }

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const (

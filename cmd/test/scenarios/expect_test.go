@@ -5,8 +5,8 @@ package scenarios
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
 
 // expectShown records that a view of a pod must have matched a pattern by now.

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // PgBouncer runs under a name that Mooring does not know, on another node than its shards.

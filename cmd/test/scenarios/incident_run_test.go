@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
-	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
 
 const (
@@ -158,7 +158,7 @@ func TestBenchDiagnosis(t *testing.T) {
 					count[verdict]++
 					fmt.Printf(`{"name":"diagnosis/%s/%s","verdict":%q}`+"\n", mode, name, verdict)
 				}
-				var figures figure.Set
+				var figures lab.Figures
 				total := count["right"] + count["wrong"] + count["silent"] + count["misleading"]
 				figures.AtLeast("diagnosis/"+mode+"/cause-first", 100*count["right"]/total, "%", 90)
 				figures.Equal("diagnosis/"+mode+"/misleading-advice", count["misleading"], "incidents", 0)

@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/kerneltest"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 var ledgerAccountsOnly = []string{
@@ -115,7 +115,7 @@ func (k *ledger) limitReads(perSecond int) { k.limitDisk("read_iops", "riops=", 
 func (k *ledger) limitDisk(v1, key string, value int) {
 	var stat unix.Stat_t
 	require.NoError(k.bed.T, unix.Stat(k.bed.Volume(k.Name), &stat))
-	if cgroups.V1() {
+	if kerneltest.CgroupV1() {
 		key = ""
 	}
 	limit := fmt.Appendf(nil, "%d:%d %s%d", unix.Major(stat.Dev), unix.Minor(stat.Dev), key, value)

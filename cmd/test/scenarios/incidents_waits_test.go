@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
 
 // addedWaits says how the agent must measure the time that an incident adds.

@@ -5,7 +5,7 @@ package scenarios
 import (
 	"testing"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 func TestMain(m *testing.M) { testbed.Main(m) }

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest/cgroups"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/kit/kerneltest"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // twoChecks is longer than other nodes need to confirm a failure.
@@ -142,7 +142,7 @@ func TestOnlyAHungServerWarns(t *testing.T) {
 
 func setFreezer(b *testbed.Bed, server *testbed.Database, v1, v2 string) {
 	value := v2
-	if cgroups.V1() {
+	if kerneltest.CgroupV1() {
 		value = v1
 	}
 	require.NoError(b.T, os.WriteFile(server.CgroupFile("freezer.state", "cgroup.freeze"), []byte(value), 0))

@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/steady"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // reportThenCap changes a pool from Report to Throttle and back. The victim's own client must notice the cap.
@@ -20,7 +20,7 @@ func reportThenCap(n neighborhood, db *testbed.Database) {
 	const window, uncapped = 5 * time.Second, 8000
 	isolate(n.Bed, "noisyNeighbors: Report, throttleNamespaces: [batch]")
 	defer throttleBatch(n.Bed)
-	teller, err := steady.Start(n.T.Context(), db.IP(), steady.Workload{SQL: slowComputeSQL, PerSecond: 5, Connections: 1})
+	teller, err := lab.StartSteadyClient(n.T.Context(), db.IP(), lab.Workload{SQL: slowComputeSQL, PerSecond: 5, Connections: 1})
 	require.NoError(n.T, err)
 	defer teller.Stop()
 	median := func(t require.TestingT) float64 {

@@ -17,11 +17,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/agentpb"
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/controller/browsing"
-	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // baselineTime is how long a statement runs at its usual speed before a scenario breaks it.
@@ -175,7 +175,7 @@ SELECT c.name, o.total FROM customers c JOIN orders o ON o.customer_id = c.id WH
 	out = b.Kubectl("mooring", "diagnose", db.Name) + "\n" + out
 	require.NoError(b.T, os.WriteFile(filepath.Join(b.Dir, "logs", "plan.txt"), []byte(out), 0o600))
 
-	tab := browsing.NewTab(b.T)
+	tab := browser.NewTab(b.T)
 	tab.Open(startUI(b, b.User("dba", "mooring-diagnose")))
 	tab.Resize(1280, 1400)
 	tab.Click(".fleet a", db.Name)

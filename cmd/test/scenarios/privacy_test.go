@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 func TestPrivateByDefault(t *testing.T) {

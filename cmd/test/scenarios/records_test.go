@@ -21,10 +21,10 @@ import (
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/controller/browsing"
-	"github.com/mooring-dev/mooring/controller/query"
+	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 const logIsRead = `error log: (no errors|\d)`
@@ -232,7 +232,7 @@ func traceToTheSlowShard(b *testbed.Bed, dba testbed.User) {
 	transfer("/*route='%3Cimg src=x%3E',traceparent='00-" + trace + "-00f067aa0ba902b7-01'*/")
 	b.T.Log(dba.Await(`(?s)gateway's .* were in `+slow.Name+`.*exact.*exact.*shard0 +unknown`, "mooring", "records", "--trace-id", trace))
 
-	tab := browsing.NewTab(b.T)
+	tab := browser.NewTab(b.T)
 	tab.Open(startUI(b, dba))
 	tab.Click("nav a", "Records")
 	tab.Await(`one("[name=trace]").value = "` + trace + `"`)

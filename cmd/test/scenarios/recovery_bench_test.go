@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // A recoveryLoad uses the share baseLoad of a CPU limit, and then rises fivefold.
@@ -108,7 +108,7 @@ func (l recoveryLoad) measure(b *testbed.Bed) {
 	answers = append(answers, stopBase()...)
 	b.T.Logf("%.0f statements a second for %d s\nlimits %v\nusage %.2f", rate, quiet, limits, usage)
 
-	var figures figure.Set
+	var figures lab.Figures
 	figures.Equal(l.name+": CPU limit when the load rises", float64(initial)/1000, "CPUs", float64(l.millicores)/1000)
 	if name, slow := l.name+": time until latency recovers", l.slowUntil(answers, rise); l.name == "contended" {
 		figures.Noted(name, "s", slow.Seconds())

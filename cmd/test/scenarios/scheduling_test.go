@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // The real scheduler asks the extender. By itself, it would prefer the two nodes without batch jobs.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/controller/browsing"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // One node has a primary of two Redis Clusters, of which only one fails over, and a server with an earlier incident.
@@ -106,7 +106,7 @@ func incidentKinds(b *testbed.Bed, policy string) (kinds []string) {
 }
 
 func browseShardStates(b *testbed.Bed) {
-	fleet, tab := startUI(b, b.User("dba", "mooring-diagnose")), browsing.NewTab(b.T)
+	fleet, tab := startUI(b, b.User("dba", "mooring-diagnose")), browser.NewTab(b.T)
 	keep := func(name string) { tab.Screenshot(filepath.Join(b.Dir, "logs", name+".png")) }
 	tab.Resize(1440, 1200)
 	for database, shows := range map[string]string{

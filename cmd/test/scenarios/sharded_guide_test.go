@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/manual"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // TestDistributedGuide runs the sh blocks of the guide as they are written, on the database that it describes.
@@ -22,7 +22,7 @@ func TestDistributedGuide(t *testing.T) {
 	testbed.Run(t, comparedBed, func(b *testbed.Bed) {
 		page, err := os.ReadFile("../../../docs/sharded-database.md")
 		require.NoError(t, err)
-		blocks, err := manual.ShellBlocks(string(page))
+		blocks, err := lab.ShellBlocks(string(page))
 		require.NoError(t, err)
 		guide := guideReader{Bed: b, blocks: blocks}
 

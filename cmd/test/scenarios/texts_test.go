@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/cmd/test/marked"
+	"github.com/mooring-dev/mooring/cmd/test/kit/marked"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // Every value that must not be published starts with hush.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
 
 // Two databases are slow and reach their CPU limits. More CPU would help only one: in the other, a backup uses the CPU

@@ -20,8 +20,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest/wire"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/wire"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 const auditFile = "/var/lib/mooring/records.jsonl"

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // tlsEvidence is a statement with which a server confirms encryption, and the error of a client without it.

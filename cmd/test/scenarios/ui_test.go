@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
-	"github.com/mooring-dev/mooring/controller/browsing"
+	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 // startUI runs kubectl mooring ui as a user, and returns its address.
@@ -54,7 +54,7 @@ func TestUILeadsToAPastBlocker(t *testing.T) {
 		b.Redis("salaries-0", testbed.Spec{Namespace: "payroll"})
 		b.Policy("orders", "engine: postgresql, grade: Core, "+b.Probe("postgres"))
 		runBranchOffice(b, db)
-		address, tab := startUI(b, dba), browsing.NewTab(t)
+		address, tab := startUI(b, dba), browser.NewTab(t)
 		tab.Open(address)
 		tab.Await(`one(".fleet tr", "orders-0").querySelector(".badge.ok")`)
 		tab.Await(`one(".fleet tr", "cache-0").querySelector(".badge.unknown")`) // it has neither clients nor a login

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
 const (

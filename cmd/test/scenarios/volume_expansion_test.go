@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/expect"
-	"github.com/mooring-dev/mooring/cmd/test/internal/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
 
 const expandingVolumes = "autoscale: {mode: Grow, volume: {max: 2Gi}}"

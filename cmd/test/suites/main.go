@@ -23,7 +23,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest/dbserver"
+	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
 
 const (

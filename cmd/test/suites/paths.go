@@ -10,37 +10,37 @@ var (
 	product = code("agent", "bpf", "chaos", "numa", "exporter", "controller", "deploy",
 		"cmd/mooring-agent", "cmd/mooring-controller", "cmd/mooringctl", "cmd/internal")
 
-	probe      = code("bpf/internal/probe", "bpf/internal/kernel")
-	statements = probe.and(code("agent/digest", "agent/sqltext", "agent/internal/statement", "agent/internal/session"))
-	records    = code("agent/record", "agent/internal/recordstore", "agent/sqltext")
-	plans      = code("agent/internal/plans", "agent/internal/planner", "agent/internal/indexadvice", "agent/internal/sample",
-		"agent/internal/sqlshape", "agent/internal/catalog", "deploy/probes/plans")
-	inspection = tests("agent/internal/inspection").and(code("agent/internal/rules", "agent/internal/catalog", "deploy/probes"))
+	probe      = code("bpf/probe", "bpf/kernel")
+	statements = probe.and(code("agent/statements/digest", "agent/sql/sqltext", "agent/statements/monitor", "agent/statements/session"))
+	records    = code("agent/statements/record", "agent/storage/recordstore", "agent/sql/sqltext")
+	plans      = code("agent/advisor/plans", "agent/advisor/planner", "agent/advisor/indexadvice", "agent/statements/sample",
+		"agent/sql/sqlshape", "agent/database/catalog", "deploy/probes/plans")
+	inspection = tests("agent/advisor/inspection").and(code("agent/advisor/rules", "agent/database/catalog", "deploy/probes"))
 
-	limits    = code("agent/cgroup", "agent/internal/writer", "agent/internal/resize")
-	placement = code("agent/internal/placement", "agent/pages", "numa")
+	limits    = code("agent/system/cgroup", "agent/resources/writer", "agent/resources/resize")
+	placement = code("agent/resources/placement", "agent/system/pages", "numa")
 	// rollback is the code on which the end of a fault depends.
-	rollback = code("agent/internal/fault", "agent/change", "agent/journal", "agent/keeper")
-	faults   = rollback.and(code("chaos", "bpf", "agent/load", "agent/mapper", "agent/machine", "agent/command"))
+	rollback = code("agent/faults/injector", "agent/api/change", "agent/node/journal", "agent/node/keeper")
+	faults   = rollback.and(code("chaos", "bpf", "agent/faults/exhaust", "agent/system/devmapper", "agent/faults/reboot", "agent/system/command"))
 	// kernelFacing is the code whose behavior depends on the kernel.
-	kernelFacing = statements.and(limits, placement, faults, code("agent/pods", "agent/proc", "agent/resource", "agent/peek",
-		"agent/internal/isolation", "agent/internal/runqueue", "agent/internal/safeopen", "agent/internal/pidfd", "cmd/mooring-agent"))
+	kernelFacing = statements.and(limits, placement, faults, code("agent/node/discovery", "agent/system/proc", "agent/system/usage", "agent/system/safefile",
+		"agent/resources/isolation", "bpf/runqueue", "agent/system/safefile", "agent/system/proc", "cmd/mooring-agent"))
 	// nodeFacing is the code whose behavior depends on the kubelet and the container runtime.
-	nodeFacing = limits.and(code("agent/cri", "agent/pods", "agent/podresources", "agent/internal/kubelet", "agent/internal/placement"))
+	nodeFacing = limits.and(code("agent/system/cri", "agent/node/discovery", "agent/node/kubelet", "agent/node/kubelet", "agent/resources/placement"))
 
-	installer = code("deploy", "cmd/mooringctl/install", "cmd/mooringctl/certs", "controller/v1alpha1", "controller/crd",
-		"controller/internal/admission", "controller/internal/webhook", "controller/internal/crdcheck")
+	installer = code("deploy", "cmd/mooringctl/install", "cmd/mooringctl/install/certs", "controller/api/v1alpha1", "controller/api/crds",
+		"controller/admission/celrules", "controller/admission/webhook", "controller/api/crds")
 	// stored is the code that reads what an earlier release has written or sent.
-	stored = code("agent/agentpb", "agent/journal", "agent/change", "agent/trend", "agent/internal/history",
-		"agent/internal/recordstore", "agent/internal/policy", "controller/v1alpha1", "controller/fleet")
-	drills = code("controller/internal/experiment", "controller/internal/disruption", "controller/internal/inventory",
-		"controller/internal/policy", "controller/canary", "controller/report", "agent/operators", "deploy/scenarios")
+	stored = code("agent/api/agentpb", "agent/node/journal", "agent/api/change", "agent/api/trend", "agent/storage/history",
+		"agent/storage/recordstore", "agent/node/policy", "controller/api/v1alpha1", "controller/cluster/fleet")
+	drills = code("controller/drills/experiment", "controller/safety/disruption", "controller/cluster/inventory",
+		"controller/policy", "controller/drills/canary", "controller/report", "agent/api/operators", "deploy/scenarios")
 
-	vm          = code("cmd/test/vmtest", "cmd/test/testcache", "bpf/kerneltest")
-	vmBed       = vm.and(code("cmd/test/internal/bed", "cmd/test/internal/figure"))
-	testBed     = code("cmd/test/internal/testbed", "cmd/test/expect", "cmd/internal/rig")
+	vm          = code("cmd/test/vm/vmtest", "cmd/test/vm/testcache", "cmd/test/kit/dbserver")
+	vmBed       = vm.and(code("cmd/test/vm/bed", "cmd/test/kit/lab"))
+	testBed     = code("cmd/test/testbed", "cmd/test/testbed/expect", "cmd/test/kit/rig")
 	e2eRig      = code("cmd/test/e2e")
-	driverTests = tests("cmd/test/drivertest", "cmd/test/dbservers")
+	driverTests = tests("cmd/test/drivers", "cmd/test/dbservers")
 )
 
 // scenarioFiles covers files of the scenarios, and the test bed on which they run.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/mooring-dev/mooring/agent/atomicfile"
+	"github.com/mooring-dev/mooring/agent/system/atomicfile"
 )
 
 // result is one finished run of a suite.

@@ -25,17 +25,17 @@ func table() []suite {
 
 // hostSuites need no virtual machine, or one for a few tests.
 func hostSuites() []suite {
-	pages := tests("controller/page", "controller/report", "controller/internal/web").and(code("controller/browsing", "controller/query"))
-	extender := code("controller/internal/extender", "controller/internal/nodepool", "controller/internal/inventory").and(tests("cmd/test/scale"))
-	runtime := code("agent/cri", "agent/internal/writer", "agent/internal/placement").and(tests("cmd/test/e2e/testbed"))
-	engines := statements.and(tests("bpf/internal/probe", "agent/active", "agent/load", "agent/pods", "agent/servercache", "controller/canary"))
-	diskWaits := probe.and(driverTests, code("agent/explain", "agent/resource"))
-	gateways := statements.and(driverTests, code("agent/active", "agent/pods"))
-	panels := code("exporter", "deploy/monitoring", "cmd/internal/metricsauth", "cmd/test/monitorcheck", "cmd/test/internal/panels")
+	pages := tests("controller/web/page", "controller/report", "controller/web/server").and(code("cmd/test/kit/browser", "controller/api/query"))
+	extender := code("controller/resources/nodepool", "controller/resources/nodepool", "controller/cluster/inventory").and(tests("cmd/test/bench/scale"))
+	runtime := code("agent/system/cri", "agent/resources/writer", "agent/resources/placement").and(tests("cmd/test/e2e/cluster"))
+	engines := statements.and(tests("bpf/probe", "agent/database/activeprobe", "agent/faults/exhaust", "agent/node/discovery", "agent/database/servercache", "controller/drills/canary"))
+	diskWaits := probe.and(driverTests, code("agent/diagnosis/explain", "agent/system/usage"))
+	gateways := statements.and(driverTests, code("agent/database/activeprobe", "agent/node/discovery"))
+	panels := code("exporter", "deploy/monitoring", "cmd/internal/metricsauth", "cmd/test/monitoring", "cmd/test/monitoring/panels")
 	distributed := drills.and(scenarioFiles("*_test.go"),
-		code("agent/active", "agent/explain", "agent/state", "agent/internal/stores", "controller/internal/diagnosis"))
-	parsers := tests("agent/sqltext", "agent/request", "agent/internal/sqlshape", "agent/internal/session", "agent/record",
-		"agent/active", "agent/cgroup", "agent/pods", "agent/proc", "agent/journal", "bpf/internal/probe", "cmd/mooringctl/foreign")
+		code("agent/database/activeprobe", "agent/diagnosis/explain", "agent/api/state", "agent/database/tikv", "controller/queries/diagnosis"))
+	parsers := tests("agent/sql/sqltext", "agent/sql/sqlmatch", "agent/sql/sqlshape", "agent/statements/session", "agent/statements/record",
+		"agent/database/activeprobe", "agent/system/cgroup", "agent/node/discovery", "agent/system/proc", "agent/node/journal", "bpf/probe", "cmd/mooringctl/importer")
 
 	return []suite{
 		{"test", release, "make test", 15, asRoot, everything},
@@ -59,19 +59,19 @@ func hostSuites() []suite {
 }
 
 func vmSuites() []suite {
-	kernelTests := kernelFacing.and(vm, tests("bpf", "agent/*_kernel_test.go", "agent/*/*_kernel_test.go",
-		"agent/internal/*/*_kernel_test.go", "cmd/mooring-agent/*_kernel_test.go"))
-	coreTests := rollback.and(vm, code("bpf", "agent/cgroup"))
-	demo := kernelFacing.and(vmBed, code("cmd/test/demo"))
-	crash := faults.and(vmBed, code("cmd/test/crash", "agent/cgroup"))
+	kernelTests := kernelFacing.and(vm, tests("bpf", "agent/*/*_kernel_test.go",
+		"agent/*/*/*_kernel_test.go", "cmd/mooring-agent/*_kernel_test.go"))
+	coreTests := rollback.and(vm, code("bpf", "agent/system/cgroup"))
+	demo := kernelFacing.and(vmBed, code("cmd/test/vm/demo"))
+	crash := faults.and(vmBed, code("cmd/test/vm/crash", "agent/system/cgroup"))
 
 	return []suite{
-		{"demo", release, "make demo", 4, asRoot, demo.and(code("agent/explain", "cmd/mooringctl/*.go", "cmd/mooringctl/screen"))},
+		{"demo", release, "make demo", 4, asRoot, demo.and(code("agent/diagnosis/explain", "cmd/mooringctl/*.go", "cmd/mooringctl/screen"))},
 		{"kernel", release, "make test-kernel", 35, asRoot, kernelTests},
 		{"core-5.10", release, "make test-core KERNEL=5.10", 8, asRoot, coreTests},
 		{"core-6.12", release, "make test-core KERNEL=6.12", 7, asRoot, coreTests},
 		{"demo-arm64", release, "make demo ARCH=arm64 KERNEL=6.12", 15, asRoot, demo},
-		{"4.19-jobs", release, oldKernelCheck + "'jobs statements network demo'", 11, []need{root, oldKernel}, demo.and(code("cmd/test/hosts"))},
+		{"4.19-jobs", release, oldKernelCheck + "'jobs statements network demo'", 11, []need{root, oldKernel}, demo.and(code("cmd/test/vm/hosts"))},
 		{"crash", release, `make test-crash CRASHFLAGS="--rotate ` + commitNumber + `"`, 13, asRoot, crash},
 		{"crash-v1", release, `make test-crash-v1 CRASHFLAGS="--only io-error,io-hang,freeze --rotate ` + commitNumber + `"`, 7, asRoot, crash},
 	}
@@ -80,8 +80,8 @@ func vmSuites() []suite {
 // clusterSuites run a real kubelet.
 func clusterSuites() []suite {
 	tutorials := code("docs/getting-started.md", "docs/first-experiment.md")
-	whole := nodeFacing.and(e2eRig, installer, tutorials, code("controller/internal/resize", "controller/internal/experiment",
-		"agent/internal/fault", "agent/uninstall.go", "cmd/internal/release"))
+	whole := nodeFacing.and(e2eRig, installer, tutorials, code("controller/resources/resize", "controller/drills/experiment",
+		"agent/faults/injector", "agent/daemon/uninstall.go", "cmd/internal/dist/release"))
 	oneDrill := `make failover-test E2EFLAGS="-acts $(drills=(pod-kill galera sentinel); echo ${drills[` + commitNumber + ` % 3]})"`
 
 	return []suite{

@@ -106,21 +106,21 @@ func TestWhatAChangeTouches(t *testing.T) {
 
 	// "test" and "verify" cover every file.
 	for file, want := range map[string][]string{
-		"docs/resizing.md":                         nil,
-		"Makefile":                                 nil,
-		"exporter/snapshot_test.go":                nil,
-		"docs/getting-started.md":                  {"e2e"},
-		"agent/internal/errorlog/tail.go":          {"scenarios"},
-		"agent/internal/rules/table.go":            {"inspection", "scenarios"},
-		"agent/internal/indexadvice/index.go":      {"plans", "scenarios"},
-		"controller/internal/resize/doc.go":        {"scenarios", "e2e", "e2e-growth"},
-		"controller/internal/extender/extender.go": {"scheduler", "scenarios"},
-		"agent/cri/doc.go":                         {"runtime", "scenarios", "e2e", "e2e-middle", "e2e-legacy", "e2e-docker", "e2e-runtime"},
+		"docs/resizing.md":                          nil,
+		"Makefile":                                  nil,
+		"exporter/snapshot_test.go":                 nil,
+		"docs/getting-started.md":                   {"e2e"},
+		"agent/database/errorlog/tail.go":           {"scenarios"},
+		"agent/advisor/rules/table.go":              {"inspection", "scenarios"},
+		"agent/advisor/indexadvice/index.go":        {"plans", "scenarios"},
+		"controller/resources/resize/doc.go":        {"scenarios", "e2e", "e2e-growth"},
+		"controller/resources/nodepool/extender.go": {"scheduler", "scenarios"},
+		"agent/system/cri/doc.go":                   {"runtime", "scenarios", "e2e", "e2e-middle", "e2e-legacy", "e2e-docker", "e2e-runtime"},
 	} {
 		require.Equal(t, append([]string{"test", "verify"}, want...), touched(file), file)
 	}
 
-	probe := touched("bpf/internal/probe/headers/event.h")
+	probe := touched("bpf/probe/headers/event.h")
 	require.Subset(t, probe, []string{"kernel", "core-5.10", "drivers", "demo", "4.19-jobs", "scenarios"})
 	require.NotContains(t, probe, "install")
 }

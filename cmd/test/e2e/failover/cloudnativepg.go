@@ -10,9 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/witness"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 var cloudNativePG = &database{
@@ -137,7 +137,7 @@ func (s *suite) partitionAndKill(ctx context.Context, title string, synchronous 
 		return results{}, err
 	}
 	// Not a second experiment: Mooring allows one at a time on a database cluster.
-	if err := s.kubectl(ctx, "delete pod --grace-period=1 -n "+testbed.Namespace+" "+primary); err != nil {
+	if err := s.kubectl(ctx, "delete pod --grace-period=1 -n "+cluster.Namespace+" "+primary); err != nil {
 		return results{}, err
 	}
 	return e.results(ctx)

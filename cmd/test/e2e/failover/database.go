@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 	"github.com/mooring-dev/mooring/cmd/test/e2e/witness"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // members is the size of every database cluster.
@@ -66,10 +66,10 @@ func (s *suite) remove(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.kubectl(ctx, "delete databasepolicy -n "+testbed.Namespace+" "+name); err != nil {
+	if err := s.kubectl(ctx, "delete databasepolicy -n "+cluster.Namespace+" "+name); err != nil {
 		return err
 	}
-	_, err = s.pipe(ctx, string(manifest), "delete", "-n", testbed.Namespace, "--cascade=foreground", timeoutFlag, "-f", "-")
+	_, err = s.pipe(ctx, string(manifest), "delete", "-n", cluster.Namespace, "--cascade=foreground", timeoutFlag, "-f", "-")
 	return err
 }
 
@@ -143,7 +143,7 @@ func (s *suite) adopt(ctx context.Context, d *database) error {
 
 func (s *suite) pods(ctx context.Context, d *database) ([]corev1.Pod, error) {
 	var list corev1.PodList
-	err := s.client.List(ctx, &list, client.InNamespace(testbed.Namespace), client.MatchingLabels(d.pods))
+	err := s.client.List(ctx, &list, client.InNamespace(cluster.Namespace), client.MatchingLabels(d.pods))
 	return list.Items, err
 }
 

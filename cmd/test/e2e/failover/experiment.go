@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // experiment is a ChaosExperiment that a drill has created.
@@ -102,7 +102,7 @@ func (e *experiment) expectVerdict(passes bool) {
 			return err
 		}
 		_, _ = e.mooring(ctx, "chaos report "+e.Name) // for the log
-		junit, err := e.pipe(ctx, "", "mooring", "chaos", "report", e.Name, "-n", testbed.Namespace, "-o", "junit")
+		junit, err := e.pipe(ctx, "", "mooring", "chaos", "report", e.Name, "-n", cluster.Namespace, "-o", "junit")
 		// An emulated server can stall for so long that a split brain is not ruled out. The result must then be unknown.
 		check := e.Status.Canary.SplitBrain
 		unknown := passes && check != nil && len(check.Unobserved) > 0
@@ -123,7 +123,7 @@ func (e *experiment) saveReport(ctx context.Context) error {
 	// The exit status repeats the verdict, so only a missing file is an error.
 	file := filepath.Join(e.Reports, e.title+".html")
 	err := os.MkdirAll(e.Reports, 0o755)
-	_, failure := e.pipe(ctx, "", "mooring", "chaos", "report", e.Name, "-n", testbed.Namespace, "-o", "html", "--out", file)
+	_, failure := e.pipe(ctx, "", "mooring", "chaos", "report", e.Name, "-n", cluster.Namespace, "-o", "html", "--out", file)
 	if _, missing := os.Stat(file); missing != nil {
 		return errors.Join(err, failure, missing)
 	}

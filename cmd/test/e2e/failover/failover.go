@@ -27,8 +27,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/mooring-dev/mooring/cmd/test/internal/figure"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // Options connect the drills to a running cluster.
@@ -40,7 +40,7 @@ type Options struct {
 	Reports string
 	// Kubectl returns a kubectl command that has the packaged plug-in on its PATH.
 	Kubectl func(ctx context.Context, args ...string) *exec.Cmd
-	Figures *figure.Set
+	Figures *lab.Figures
 	Say     func(format string, args ...any)
 }
 

@@ -7,7 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
 )
 
 // Each node has one emulated CPU. The controller stays on the first node, so that the second can be lost. The clients
@@ -68,7 +68,7 @@ func (s *suite) install(ctx context.Context) error {
 		"label --overwrite node node2 topology.kubernetes.io/zone=zone-b",
 		// Otherwise the nodes start pods that the patches replace a moment later.
 		"taint --overwrite node node1 node2 installing:NoSchedule",
-		"mooring install --canary --wait=false --registry "+testbed.Registry,
+		"mooring install --canary --wait=false --registry "+cluster.Registry,
 	); err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (s *suite) install(ctx context.Context) error {
 	}
 	return s.kubectl(ctx,
 		"taint node node1 node2 installing-",
-		"apply -n "+testbed.Namespace+" -k "+filepath.Join(s.Source, "deploy", "scenarios"),
+		"apply -n "+cluster.Namespace+" -k "+filepath.Join(s.Source, "deploy", "scenarios"),
 		"apply -f "+filepath.Join(s.Source, "deploy", "podkill", "role.yaml"),
 	)
 }

@@ -13,8 +13,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/cmd/internal/rig"
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 )
 
 //go:embed manifests
@@ -65,11 +65,11 @@ func (s *suite) show(ctx context.Context, args ...string) (string, error) {
 
 // mooring runs a command line of the plug-in in the databases' namespace.
 func (s *suite) mooring(ctx context.Context, line string) (string, error) {
-	return s.show(ctx, strings.Fields("mooring "+line+" -n "+testbed.Namespace)...)
+	return s.show(ctx, strings.Fields("mooring "+line+" -n "+cluster.Namespace)...)
 }
 
 func (s *suite) apply(ctx context.Context, manifest string) error {
-	_, err := s.pipe(ctx, manifest, "apply", "-n", testbed.Namespace, "-f", "-")
+	_, err := s.pipe(ctx, manifest, "apply", "-n", cluster.Namespace, "-f", "-")
 	return err
 }
 
@@ -88,18 +88,18 @@ func (s *suite) shipped(name string) (string, error) {
 }
 
 func (s *suite) patch(ctx context.Context, resource, patch string, flags ...string) error {
-	args := []string{"patch", resource, "-n", testbed.Namespace, "--type=merge", "-p", patch}
+	args := []string{"patch", resource, "-n", cluster.Namespace, "--type=merge", "-p", patch}
 	_, err := s.pipe(ctx, "", append(args, flags...)...)
 	return err
 }
 
 // exec runs a command line in the first container of a pod.
 func (s *suite) exec(ctx context.Context, pod, input, line string) (string, error) {
-	return s.pipe(ctx, input, strings.Fields("exec -qi -n "+testbed.Namespace+" "+pod+" -- "+line)...)
+	return s.pipe(ctx, input, strings.Fields("exec -qi -n "+cluster.Namespace+" "+pod+" -- "+line)...)
 }
 
 func (s *suite) get(ctx context.Context, name string, into client.Object) error {
-	return s.client.Get(ctx, client.ObjectKey{Namespace: testbed.Namespace, Name: name}, into)
+	return s.client.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: name}, into)
 }
 
 // eventually polls once a second, which leaves the CPUs to the virtual machines.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 func (s *suite) schedule(ctx context.Context) error {
@@ -30,5 +30,5 @@ func (s *suite) schedule(ctx context.Context) error {
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
 		return err
 	}
-	return s.kubectl(ctx, "delete chaosschedule every-minute -n "+testbed.Namespace)
+	return s.kubectl(ctx, "delete chaosschedule every-minute -n "+cluster.Namespace)
 }

@@ -10,8 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // loneInstance is the only instance in zone-b. Its volume is on node2.
@@ -59,14 +59,14 @@ func (s *suite) nodeLoss(ctx context.Context) error {
 	}
 	address := net.JoinHostPort(pod.Status.PodIP, "5432")
 	s.check("node-loss: the instance refuses connections during the fault", accepts(address) != nil)
-	if err := testbed.SetLink(2, false); err != nil {
+	if err := cluster.SetLink(2, false); err != nil {
 		return err
 	}
 	time.Sleep(time.Until(e.Status.Deadline.Add(10 * time.Second)))
 	err = e.await(ctx, "to be readable", func() bool { return true })
 	s.Say("without its node, %s is %s: %v", e.Name, e.Status.Phase, e.Status.Conditions)
 	s.check("node-loss: recovery is not claimed while the node is away", e.Status.Phase != v1alpha1.ExperimentRecovered)
-	if err := errors.Join(err, testbed.SetLink(2, true), e.await(ctx, "to end", e.over)); err != nil {
+	if err := errors.Join(err, cluster.SetLink(2, true), e.await(ctx, "to end", e.over)); err != nil {
 		return err
 	}
 	s.Say("with its node, %s is %s: %v", e.Name, e.Status.Phase, e.Status.Conditions)

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/mooring-dev/mooring/cmd/test/e2e/testbed"
-	"github.com/mooring-dev/mooring/controller/v1alpha1"
+	"github.com/mooring-dev/mooring/cmd/test/e2e/cluster"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // sizes switches the primary over while a resize waits for approval.
@@ -76,7 +76,7 @@ func (s *suite) reapply(ctx context.Context, resize, replica string, size *resou
 	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"resize":{"reapply":false}}}`); err != nil {
 		return err
 	}
-	if err := s.kubectl(ctx, "delete pod -n "+testbed.Namespace+" "+replica); err != nil {
+	if err := s.kubectl(ctx, "delete pod -n "+cluster.Namespace+" "+replica); err != nil {
 		return err
 	}
 	var patch string

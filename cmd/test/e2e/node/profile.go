@@ -6,7 +6,7 @@ import (
 )
 
 // Profile is one kind of Kubernetes node. All profiles boot systemd and use the systemd cgroup driver.
-// The function "profile" in cmd/test/vmtest/setup.sh fetches what they name.
+// The function "profile" in cmd/test/setup.sh fetches what they name.
 type Profile struct {
 	Name string
 	// Kubernetes is an older release, or empty for the newest one, which resizes pods in place.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/bpf/kerneltest/hits"
+	"github.com/mooring-dev/mooring/cmd/test/kit/kerneltest"
 )
 
 // SampleInterval is the pause between two samples.
@@ -37,7 +37,7 @@ func handleSample(w http.ResponseWriter, r *http.Request) {
 		return string(b), err
 	}
 	if source == PacketHits {
-		counter, err := hits.Open(hits.Packets)
+		counter, err := kerneltest.OpenHitCounter(kerneltest.Packets)
 		if err != nil {
 			fail(w, err)
 			return

@@ -1,0 +1,114 @@
+package inspection
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/mooring-dev/mooring/agent/advisor/rules"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/node/host"
+)
+
+// Dir is the folder in the state directory. It has one record for each instance.
+const Dir = "inspections"
+
+// retention is how long the record of an instance is kept after its last inspection.
+const retention = 14 * 24 * time.Hour
+
+// record is what outlives the agent. It has no statement texts. Fields may be added, but not changed.
+type record struct {
+	// Created and Watched are when the instance was seen first and last, and Requested when a user last inspected it.
+	Created   time.Time `json:"created"`
+	Watched   time.Time `json:"watched"`
+	Requested time.Time `json:"requested,omitzero"`
+	// Result is read-only, and follows from Basis.
+	Result  *agentpb.InspectReply       `json:"result,omitempty"`
+	Basis   basis                       `json:"basis"`
+	Changes []*agentpb.InspectionChange `json:"changes,omitempty"`
+	// Lost is the time up to which changes were lost, to a corrupt file or to the limit of their number.
+	Lost time.Time `json:"lost,omitzero"`
+	// Settings and Accounts have the latest reading. Indexes is by the hash of the name.
+	Settings map[string]string   `json:"settings,omitempty"`
+	Accounts map[string]string   `json:"accounts,omitempty"`
+	Indexes  map[uint64]indexUse `json:"indexes,omitempty"`
+	// Access is set only in the file.
+	Access *rules.Access `json:"access,omitempty"`
+}
+
+// indexUse is a count of scans, with the Unix time since which it has not changed.
+type indexUse struct {
+	Scans int64 `json:"n,omitempty"`
+	Since int64 `json:"t"`
+}
+
+func (x *instance) path() string {
+	sum := sha256.Sum256([]byte(x.id))
+	return filepath.Join(x.cfg.StateDir, Dir, fmt.Sprintf("%x.json", sum[:12]))
+}
+
+// load reads the record once. Without it, all periods start again.
+func (x *instance) load() {
+	x.loaded.Do(func() {
+		var stored record
+		data, err := os.ReadFile(x.path())
+		if err == nil {
+			err = json.Unmarshal(data, &stored)
+		}
+		damaged := err != nil && !errors.Is(err, fs.ErrNotExist)
+		if damaged {
+			x.cfg.Log.Warn("cannot load the last inspection", "component", "inspection", "instance", x.id, "err", err)
+		}
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		if damaged {
+			x.Lost = x.Created
+		}
+		if x.restored = true; err == nil && stored.Access != nil {
+			x.logins.restore(stored.Access, x.policy, stored.Watched)
+			stored.Access, stored.Watched = nil, x.Watched
+			x.record = stored
+		}
+	})
+}
+
+func (x *instance) save() {
+	x.mu.Lock()
+	if !x.restored {
+		x.mu.Unlock()
+		return
+	}
+	// The maps of a record are replaced, and its changes only appended.
+	stored := x.record
+	stored.Access, stored.Result, x.nextSave = x.logins.export(), proto.CloneOf(x.Result), time.Now().Add(saveEvery)
+	x.mu.Unlock()
+	removeTexts(stored.Result)
+	data, err := json.Marshal(stored)
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(x.path()), 0o700)
+	}
+	if err == nil {
+		err = host.WriteState(x.path(), data)
+	}
+	if err != nil {
+		x.cfg.Log.Warn("cannot save the inspection", "component", "inspection", "instance", x.id, "err", err)
+	}
+}
+
+// expire removes old records. What fails is tried again the next day.
+func expire(stateDir string, now time.Time) {
+	dir := filepath.Join(stateDir, Dir)
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && now.Sub(info.ModTime()) > retention {
+			_ = os.Remove(filepath.Join(dir, e.Name()))
+		}
+	}
+}

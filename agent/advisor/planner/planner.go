@@ -1,0 +1,279 @@
+// Package planner gets the plan of a statement from its server, and converts it to one tree for all engines.
+//
+// It never executes the statement. A write is planned as the query that finds its rows (see package sqlshape), in a
+// read-only session with short timeouts. That session is separate from the active probe's, so a stall says nothing
+// about the server's health. A text with literals goes only to the server that it came from. The tree has only the
+// names of operators, tables and indexes, numbers, and those words of a condition that the catalog lists as columns.
+//
+//	PostgreSQL      EXPLAIN with the values of one call, or the generic plan of a prepared statement
+//	MySQL, MariaDB  EXPLAIN with the values of one call, or with stand-ins; otherwise the plan of a running call
+//	TiDB            the executed plan from the statement summary; otherwise as for MySQL
+//	MongoDB         the plan summary of a running operation
+package planner
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
+)
+
+// maxTables limits the catalog queries for one plan.
+const maxTables = 24
+
+// Dial logs in to a database, or to that of the active probe if the name is empty.
+type Dial func(database string) (activeprobe.Conn, error)
+
+// Budget is the part of budget.Budget that estimates need. The connections of Dial charge it.
+type Budget interface {
+	Afford(estimate time.Duration) error
+	Memory() int64
+	Headroom() int64
+}
+
+// Statement is what the agent knows about a digest.
+type Statement struct {
+	// Normalized is the digest's text.
+	Normalized string
+	// Sample is the complete text of one call, or "". Types has the OIDs of its parameters in PostgreSQL.
+	Sample string
+	Types  []uint32
+	// Database and User are those of that call, or "" if they are unknown.
+	Database, User string
+}
+
+// Result is the plan of a statement.
+type Result struct {
+	// Plan lacks the digest and the times.
+	Plan   *agentpb.ExecutionPlan
+	Tables []*catalog.Table
+	Query  indexadvice.Query
+	Advice []indexadvice.Advice
+	Notes  []string
+}
+
+// engine plans statements in one session.
+type engine interface {
+	plan(Statement) (*draft, error)
+}
+
+// draft is a plan as an engine returns it.
+type draft struct {
+	tree
+	basis, database string
+	statement       *sqlshape.Statement
+	notes           []string
+	// trial is nil without hypothetical indexes, and noTrial then says how to get them.
+	trial   indexadvice.Trial
+	noTrial string
+	// trialTime is the estimate for one trial, or 0 before the first.
+	trialTime time.Duration
+}
+
+// Planner plans statements on one server, with at most one connection. It is not safe for concurrent use.
+type Planner struct {
+	session *session
+	engine  engine
+	dialect indexadvice.Dialect
+}
+
+// Supports reports whether the statements of an engine can be planned.
+func Supports(e state.Engine) bool { return New(e, nil, nil) != nil }
+
+// New returns nil for an engine without plans. It does not connect yet.
+func New(e state.Engine, b Budget, dial Dial) *Planner {
+	s := &session{dial: dial, budget: b}
+	switch e {
+	case state.PostgreSQL:
+		s.reader = catalog.Postgres{Querier: s}
+		return &Planner{s, &postgres{session: s}, indexadvice.Postgres}
+	case state.MySQL, state.MariaDB, state.Percona:
+		s.reader = catalog.MySQL{Querier: s}
+		return &Planner{s, &mysql{session: s}, indexadvice.MySQL}
+	case state.TiDB:
+		s.reader = catalog.TiDB{MySQL: catalog.MySQL{Querier: s}}
+		return &Planner{s, &tidb{mysql: mysql{session: s}}, indexadvice.TiDB}
+	case state.MongoDB:
+		return &Planner{session: s, engine: mongodb{s}}
+	}
+	return nil
+}
+
+// Close logs out.
+func (p *Planner) Close() { p.session.close() }
+
+// Plan returns the plan of a statement, and index advice if advise is true. Its errors are of type *Failure.
+func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
+	d, err := p.engine.plan(s)
+	if err != nil {
+		return nil, failureOf(err)
+	}
+	r := &Result{Notes: d.notes, Query: indexadvice.Query{Dialect: p.dialect, Generic: d.basis == agentpb.BasisGeneric}}
+	if d.statement != nil {
+		if r.Tables, err = p.readTables(d.root); err != nil {
+			return nil, failureOf(err)
+		}
+		d.addColumns(d.statement.Query.Dialect, r.Tables)
+		r.Query.Structure, r.Query.Reads = d.statement.Query.Structure(), d.reads(d.statement.Query.Dialect, r.Tables)
+	}
+	r.Plan = &agentpb.ExecutionPlan{Basis: d.basis, Database: d.database, Root: d.root, Fingerprint: fingerprint(d.root)}
+	if r.Query.Generic && slices.ContainsFunc(r.Tables, func(t *catalog.Table) bool { return t.Parent != "" }) {
+		r.Notes = append(r.Notes, "without values, the plan has every partition: a call reads only those that its values select")
+	}
+	if advise {
+		r.advise(d, p.session.budget)
+	}
+	return r, nil
+}
+
+func (p *Planner) readTables(root *agentpb.PlanNode) (tables []*catalog.Table, _ error) {
+	nodes := slices.SortedStableFunc(root.All(), func(a, b *agentpb.PlanNode) int { return cmp.Compare(b.CostShare, a.CostShare) })
+	for _, n := range nodes {
+		if n.Schema == "" || tableOf(n, tables) != nil || len(tables) == maxTables {
+			continue
+		}
+		t, err := p.session.table(catalog.Name{Schema: n.Schema, Table: n.Table})
+		if err != nil {
+			return nil, err
+		}
+		if t != nil {
+			tables = append(tables, t)
+		}
+	}
+	return tables, nil
+}
+
+// affordableTrials declines a trial unless the budget has time for all that are expected to remain.
+func (d *draft) affordableTrials(b Budget, expected int) indexadvice.Trial {
+	return func(indexes []indexadvice.Index) (float64, error) {
+		if err := b.Afford(time.Duration(max(1, expected)) * d.trialTime); err != nil {
+			return 0, &Failure{Reason: "its trials would exceed Mooring's share of the server's time or memory"}
+		}
+		start := time.Now()
+		cost, err := d.trial(indexes)
+		d.trialTime = time.Since(start)
+		expected--
+		return cost, err
+	}
+}
+
+func (r *Result) advise(d *draft, b Budget) {
+	if err := r.Query.CheckSize(); err != nil {
+		r.Notes = append(r.Notes, err.Error())
+		return
+	}
+	r.Advice = r.Query.Suggest()
+	unconfirmed := d.noTrial
+	if d.trial != nil {
+		unconfirmed = ""
+		if confirmed, err := r.Query.Confirm(d.affordableTrials(b, r.Query.Trials())); err != nil {
+			unconfirmed = "the advice cannot be confirmed: " + failureOf(err).Error()
+		} else {
+			r.Advice = confirmed
+		}
+	}
+	if len(r.Advice) > 0 && unconfirmed != "" {
+		r.Notes = append(r.Notes, unconfirmed)
+	}
+	if len(r.Advice) == 0 {
+		r.Notes = append(r.Notes, r.Query.Unused()...)
+	} else if parent := r.Advice[0].Table.Parent; parent != "" {
+		r.Notes = append(r.Notes, "the advice is for partitions of "+parent+": once all of them have the index, "+
+			"create it on that table too, so that new partitions get it")
+	}
+}
+
+// parse reads the best text that the agent has of a statement. If it has only a shortened one, it takes that of the
+// server, which fromServer returns with its database.
+func (s *Statement) parse(d sqltext.Dialect, fromServer func(pattern string) ([][]string, error)) (*sqlshape.Statement, error) {
+	parsed, err := sqlshape.Parse(d, cmp.Or(s.Sample, strings.TrimSuffix(s.Normalized, sqltext.Omission)))
+	if err != nil && !errors.Is(err, sqlshape.ErrUnreadable) {
+		return nil, &Failure{Reason: err.Error(), Kind: Permanent}
+	}
+	if err == nil && (s.Sample != "" || s.isComplete(parsed)) {
+		return parsed, nil
+	}
+	rows, err := fromServer(searchPattern(*s))
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range s.matching(d, rows) {
+		if parsed, err := sqlshape.Parse(d, row[0]); err == nil {
+			s.Sample, s.Database = row[0], cmp.Or(s.Database, row[1])
+			return parsed, nil
+		}
+	}
+	return nil, errNoText
+}
+
+// isComplete reports whether the digest's text has all that a plan depends on.
+func (s *Statement) isComplete(parsed *sqlshape.Statement) bool {
+	if parsed.Verb == sqlshape.Insert && len(parsed.Query.List) == 0 && strings.Contains(s.Normalized, " values") {
+		return true
+	}
+	lost := []string{sqltext.Omission, "order by ?", "group by ?", "_?"}
+	return !slices.ContainsFunc(lost, func(part string) bool { return strings.Contains(s.Normalized, part) })
+}
+
+// matching returns the rows whose first column has this statement, or none if its shortened text fits several.
+func (s *Statement) matching(d sqltext.Dialect, rows [][]string) (found [][]string) {
+	const unlimited = 1 << 20
+	ours, matched := sqltext.Skeleton(s.Normalized), ""
+	for _, row := range rows {
+		normalized := sqltext.AppendNormalized(nil, d|sqltext.Complete, []byte(row[0]), unlimited)
+		folded, _ := sqltext.FoldTables(normalized)
+		for _, text := range slices.Compact([]string{string(normalized), folded}) {
+			theirs := sqltext.Skeleton(text)
+			if !sqltext.FitsSkeleton(ours, theirs) {
+				continue
+			}
+			if matched != "" && theirs != matched {
+				return nil
+			}
+			found, matched = append(found, row), theirs
+			break
+		}
+	}
+	return found
+}
+
+// unqualified returns the names of a statement's tables that depend on the session's schema.
+func unqualified(s *sqlshape.Statement) (names []string) {
+	for _, t := range append(s.Query.Structure().Tables, s.Target) {
+		if t.Schema == "" && t.Name != "" && !slices.Contains(names, t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+// likeliestSchema returns the schema that has most of the found tables, and a note if others have as many.
+func likeliestSchema(found []catalog.Name) (schema string, notes []string) {
+	counts, ties := map[string]int{}, 0
+	for _, name := range found {
+		if counts[name.Schema]++; counts[name.Schema] > counts[schema] {
+			schema = name.Schema
+		}
+	}
+	for _, n := range counts {
+		if n == counts[schema] {
+			ties++
+		}
+	}
+	if ties > 1 {
+		notes = []string{fmt.Sprintf("the session's schema is unknown, and %d schemas have these tables: the plan is for %s", ties, schema)}
+	}
+	return schema, notes
+}
+
+func searchPattern(s Statement) string { return sqltext.SearchPattern([]string{s.Normalized}) }

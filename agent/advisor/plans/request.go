@@ -1,0 +1,185 @@
+package plans
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
+	"github.com/mooring-dev/mooring/agent/system/panics"
+)
+
+const (
+	// cachedFor is how old a plan can be in the reply to a request without refresh.
+	cachedFor = time.Minute
+	// ratePeriod is the period of the rates in advice.
+	ratePeriod = 5 * time.Minute
+	// These limit the statements that advice lists.
+	maxAffected, affectedText = 10, 200
+	// oldSample is the age from which a sample's values may no longer be typical.
+	oldSample = 24 * time.Hour
+)
+
+// Request returns the plans of a digest on an instance for which Enabled is true. It returns nil if the agent has not
+// seen the digest there.
+func (t *Tracker) Request(ctx context.Context, in *state.Instance, digest string, refresh bool) *agentpb.QueryPlanReply {
+	x := t.track(in)
+	reply := &agentpb.QueryPlanReply{Digest: digest, Text: x.textOf(digest)}
+	if reply.Unavailable = x.refresh(ctx, in, reply, refresh); reply.Text == "" && reply.Unavailable == "" {
+		reply.Unavailable = "the statement has not run recently, so the agent no longer has its text"
+	}
+	entries := x.copyEntries()
+	e := entries[digest]
+	switch {
+	case e == nil && reply.Text == "":
+		return nil
+	case e == nil:
+		return reply
+	case e.failure != nil && reply.Unavailable == "":
+		reply.Unavailable = e.failure.Reason
+	}
+	if reply.Plans = e.plans; reply.Unavailable == "" && e.result != nil {
+		x.describe(e, entries, in.Engine, reply)
+	}
+	return reply
+}
+
+// copyEntries lets a reply parse texts without mu, which the tick needs.
+func (x *instance) copyEntries() map[string]*entry {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	entries := make(map[string]*entry, len(x.entries))
+	for digest, e := range x.entries {
+		entries[digest] = new(*e)
+	}
+	return entries
+}
+
+// refresh plans a statement unless its entry is recent. It returns the reason if it had no turn.
+func (x *instance) refresh(ctx context.Context, in *state.Instance, reply *agentpb.QueryPlanReply, force bool) string {
+	const busy = "too many plans of this instance are requested, or its server is slow: try again in a minute"
+	select {
+	case x.busy <- struct{}{}:
+		defer x.release()
+	case <-ctx.Done():
+		return busy
+	}
+	if x.restore(ctx); reply.Text == "" {
+		return ""
+	}
+	x.mu.Lock()
+	now := time.Now()
+	e := x.entry(reply.Digest, now)
+	age := now.Sub(e.attempted)
+	due := force || !e.advised || age >= cachedFor
+	if e.failure != nil {
+		due = age >= e.pause || force && age >= min(e.pause, requestedRetry) || force && in.Engine == state.MongoDB
+	}
+	x.mu.Unlock()
+	if !due {
+		return ""
+	}
+	if err := x.cfg.Budgets.Of(x.id).Wait(ctx, 0); err != nil {
+		return err.Error()
+	}
+	// A user who stops waiting must not leave a failure behind. The connection has timeouts of its own.
+	p := x.cfg.Open(context.WithoutCancel(ctx), in)
+	defer p.Close()
+	x.plan(p, e, true, 0)
+	return ""
+}
+
+// describe adds the catalog and the advice.
+func (x *instance) describe(e *entry, entries map[string]*entry, engine state.Engine, reply *agentpb.QueryPlanReply) {
+	reply.Advice, reply.Notes = e.advice(), slices.Concat(e.result.Notes, e.staleTables())
+	if age := time.Since(e.sampled); age > oldSample && !e.sampled.IsZero() && e.result.Plan.Basis == agentpb.BasisSampled {
+		reply.Notes = append(reply.Notes, fmt.Sprintf("the values are those of a call %.0f hours ago", age.Hours()))
+	}
+	for _, t := range e.result.Tables {
+		reply.Tables = append(reply.Tables, tableMessage(t))
+	}
+	if len(reply.Advice) == 0 {
+		return
+	}
+	sum := trend.Merge(x.cfg.Steps.Since(x.id, time.Now().Add(-ratePeriod)), math.MaxInt)
+	rates := map[string]float64{}
+	for _, d := range sum.Digests {
+		rates[d.ID] = sum.Rate(d.Calls)
+	}
+	digests := slices.Concat(slices.Collect(maps.Keys(rates)), slices.Collect(maps.Keys(entries)))
+	slices.SortFunc(digests, func(a, b string) int { return cmp.Or(cmp.Compare(rates[b], rates[a]), cmp.Compare(a, b)) })
+	for _, digest := range slices.Compact(digests) {
+		text := x.textOf(digest)
+		listed := &agentpb.AffectedStatement{Digest: digest, Text: sqltext.Shorten(text, affectedText), CallsPerSecond: rates[digest]}
+		for i, a := range e.result.Advice {
+			message := reply.Advice[i]
+			if digest == e.digest || len(message.Helps) < maxAffected && entries[digest].benefits(e, a.Index) {
+				message.Helps = append(message.Helps, listed)
+			}
+			if len(message.Writes) < maxAffected && maintains(engine, text, a.Index) {
+				message.Writes = append(message.Writes, listed)
+			}
+		}
+	}
+}
+
+// benefits reports whether the statement could use an index that is advised for another. e may be nil.
+func (e *entry) benefits(other *entry, x indexadvice.Index) bool {
+	return e != nil && e.result != nil && e.result.Plan.Database == other.result.Plan.Database && e.result.Query.Benefits(x)
+}
+
+func maintains(engine state.Engine, normalized string, x indexadvice.Index) bool {
+	defer panics.Recover(nil)
+	s, err := sqlshape.Parse(sqlshape.DialectOf(engine), normalized)
+	return err == nil && (s.Changes(x.Table.Schema, x.Table.Table, x.Columns()) ||
+		x.Table.Parent != "" && s.Changes(x.Table.Schema, x.Table.Parent, x.Columns()))
+}
+
+// advice lacks the affected statements.
+func (e *entry) advice() (all []*agentpb.IndexAdvice) {
+	for _, a := range e.result.Advice {
+		all = append(all, &agentpb.IndexAdvice{
+			Schema: a.Table.Schema, Table: a.Table.Table, Keys: keyNames(a.Keys), Ddl: e.result.Query.Dialect.DDL(a.Index),
+			Confirmed: a.Confirmed, CostBefore: a.CostBefore, CostAfter: a.CostAfter,
+		})
+	}
+	return all
+}
+
+func keyNames(keys []catalog.Key) (names []string) {
+	for _, k := range keys {
+		names = append(names, k.String())
+	}
+	return names
+}
+
+func tableMessage(t *catalog.Table) *agentpb.PlannedTable {
+	m := &agentpb.PlannedTable{Schema: t.Schema, Name: t.Table, DataBytes: t.DataBytes, IndexBytes: t.IndexBytes}
+	if t.Rows != catalog.Unknown {
+		m.Rows = &t.Rows
+	}
+	if t.Modified != catalog.Unknown {
+		m.ModifiedRows = &t.Modified
+	}
+	if !t.Analyzed.IsZero() {
+		m.Analyzed = timestamppb.New(t.Analyzed)
+	}
+	for _, x := range t.Indexes {
+		m.Indexes = append(m.Indexes, &agentpb.TableIndex{
+			Name: x.Name, Keys: keyNames(x.Keys), Unique: x.Unique, Partial: x.Partial, Invalid: x.Invalid,
+		})
+	}
+	return m
+}

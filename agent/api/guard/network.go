@@ -1,0 +1,50 @@
+package guard
+
+import (
+	"errors"
+	"strconv"
+
+	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+)
+
+// networkMetric returns the metric that a network guard monitors, or "" for other guards.
+func networkMetric(f crdtypes.GuardFigure) Figure {
+	switch f {
+	case crdtypes.GuardRoundTrip:
+		return RoundTrip
+	case crdtypes.GuardRetransmissions:
+		return Retransmissions
+	case crdtypes.GuardResets:
+		return Resets
+	case crdtypes.GuardFailedConnects:
+		return FailedConnects
+	}
+	return ""
+}
+
+// setNetwork sets a network limit. It fails if the agent cannot measure the metric.
+func setNetwork(s *crdtypes.GuardStatus, g *crdtypes.GuardLimit, before []Measured) error {
+	switch {
+	case g.MaxRoundTrip != nil:
+		s.Figure, s.Limit = crdtypes.GuardRoundTrip, string(*g.MaxRoundTrip)
+	case g.MaxRetransmissions != nil:
+		s.Figure, s.Limit = crdtypes.GuardRetransmissions, strconv.Itoa(int(*g.MaxRetransmissions))
+	case g.MaxResets != nil:
+		s.Figure, s.Limit = crdtypes.GuardResets, strconv.Itoa(int(*g.MaxResets))
+	case g.MaxFailedConnects != nil:
+		s.Figure, s.Limit = crdtypes.GuardFailedConnects, strconv.Itoa(int(*g.MaxFailedConnects))
+	}
+	if s.Figure == crdtypes.GuardResets || s.Figure == crdtypes.GuardFailedConnects {
+		if _, known := mean(before, networkMetric(s.Figure)); !known {
+			return errors.New("resets and failed connects are not measured: this requires a pod without hostNetwork")
+		}
+		return nil
+	}
+	switch clients, polled := mean(before, RemoteClients); {
+	case !polled:
+		return errors.New("client connections are not measured yet: retry in 30 seconds")
+	case clients == 0 && s.Busy:
+		return errors.New("no lasting client connection from outside the pod was seen, so the network to its clients cannot be measured")
+	}
+	return nil
+}

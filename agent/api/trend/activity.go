@@ -1,0 +1,169 @@
+package trend
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
+
+// Activity has the counters of an instance other than those of its statements and its CPU and memory.
+type Activity struct {
+	// Logins includes FailedLogins. These and the finished transactions are known if statements are.
+	Logins, FailedLogins       uint64
+	Transactions, Rollbacks    uint64
+	TransactionTime, LoginTime time.Duration
+	SentBytes                  uint64
+	// RoundTrip is the mean of all connections at the end of the interval, or 0 if it is unknown. A Book limits it to
+	// the mean of the connections in use.
+	RoundTrip time.Duration
+	// Retransmissions counts TCP segments, if HasNetwork is true. Segments is 0 with host networking.
+	Retransmissions, Segments int64
+	// The server reports these to the active probe, if HasEngine is true. Not every engine has all of them.
+	CacheHits, CacheMisses, LogBytes, Checkpoints, Deadlocks uint64
+	TempBytes, TempFiles, RowsRead                           uint64
+	// Commits is the increase of state.Active.Commits, if HasCommits is true.
+	Commits uint64
+	// ReadBytes and WrittenBytes are the cgroup's block I/O, if HasDisk is true. Cgroup v1 omits most writeback.
+	ReadBytes, WrittenBytes uint64
+
+	HasNetwork, HasEngine, HasCommits, HasDisk bool
+
+	Connections ConnectionCounts
+}
+
+func activityOf(in *state.InstanceStatus) (a Activity) {
+	a.Connections = connectionCountsOf(in.Statements)
+	for i := range in.Operations {
+		if o := &in.Operations[i]; o.Name == auth {
+			a.LoginTime += o.Sum
+			if a.Logins += o.Count; o.Error {
+				a.FailedLogins += o.Count
+			}
+		}
+	}
+	for _, t := range cmp.Or(in.Statements, &state.Statements{}).Transactions {
+		a.TransactionTime += t.Duration.Sum
+		if a.Transactions += t.Duration.Count; t.Outcome == state.TransactionRollback {
+			a.Rollbacks += t.Duration.Count
+		}
+	}
+	if st := in.Statements; st != nil {
+		a.SentBytes = st.Traffic.ResponseBytes + st.Traffic.StreamOutBytes
+	}
+	if u := in.Usage; u != nil && u.Survey != nil && u.Survey.Connections != nil {
+		a.RoundTrip = u.Survey.Connections.MeanRoundTrip
+	}
+	switch u := in.Usage; {
+	case u == nil:
+	case u.Network != nil:
+		a.HasNetwork, a.Retransmissions, a.Segments = true, u.Network.RetransmittedSegments, u.Network.SentSegments
+	case in.HostNetwork && u.Survey != nil && u.Survey.Connections != nil:
+		a.HasNetwork, a.Retransmissions = true, u.Survey.Connections.Retransmissions
+	}
+	if in.Active != nil && len(in.Active.Counters) > 0 {
+		c := in.Active.Counters
+		a.HasEngine, a.CacheHits, a.CacheMisses = true, c[state.CacheHits], c[state.CacheMisses]
+		a.LogBytes, a.Checkpoints, a.Deadlocks = c[state.LogBytes], c[state.Checkpoints], c[state.Deadlocks]
+		a.TempBytes, a.TempFiles, a.RowsRead = c[state.TempBytes], c[state.TempFiles], c[state.RowsRead]
+	}
+	if u := in.Usage; u != nil && u.Group != nil {
+		a.HasDisk = len(u.Group.Disks) > 0
+		for _, d := range u.Group.Disks {
+			a.ReadBytes += uint64(d.ReadBytes)
+			a.WrittenBytes += uint64(d.WriteBytes)
+		}
+	}
+	if in.Active != nil && in.Active.Commits != nil {
+		a.HasCommits, a.Commits = true, *in.Active.Commits
+	}
+	return a
+}
+
+func (a Activity) minus(old Activity, statements bool) (d Activity) {
+	if d.RoundTrip = a.RoundTrip; statements {
+		d.LoginTime, d.SentBytes = increase(a.LoginTime, old.LoginTime), increase(a.SentBytes, old.SentBytes)
+		d.Logins, d.FailedLogins = increase(a.Logins, old.Logins), increase(a.FailedLogins, old.FailedLogins)
+		d.Transactions, d.Rollbacks = increase(a.Transactions, old.Transactions), increase(a.Rollbacks, old.Rollbacks)
+		d.TransactionTime = increase(a.TransactionTime, old.TransactionTime)
+		d.Connections = a.Connections.minus(old.Connections)
+	}
+	if d.HasNetwork = a.HasNetwork && old.HasNetwork; d.HasNetwork {
+		d.Retransmissions, d.Segments = increase(a.Retransmissions, old.Retransmissions), increase(a.Segments, old.Segments)
+	}
+	if d.HasEngine = a.HasEngine && old.HasEngine; d.HasEngine {
+		d.CacheHits, d.CacheMisses = increase(a.CacheHits, old.CacheHits), increase(a.CacheMisses, old.CacheMisses)
+		d.LogBytes, d.Checkpoints = increase(a.LogBytes, old.LogBytes), increase(a.Checkpoints, old.Checkpoints)
+		d.Deadlocks = increase(a.Deadlocks, old.Deadlocks)
+		d.TempBytes, d.TempFiles = increase(a.TempBytes, old.TempBytes), increase(a.TempFiles, old.TempFiles)
+		d.RowsRead = increase(a.RowsRead, old.RowsRead)
+	}
+	if d.HasDisk = a.HasDisk && old.HasDisk; d.HasDisk {
+		d.ReadBytes, d.WrittenBytes = increase(a.ReadBytes, old.ReadBytes), increase(a.WrittenBytes, old.WrittenBytes)
+	}
+	if a.HasCommits && old.HasCommits {
+		d.HasCommits, d.Commits = true, increase(a.Commits, old.Commits)
+	}
+	return d
+}
+
+func (a Activity) plus(o Activity) Activity {
+	return Activity{
+		a.Logins + o.Logins, a.FailedLogins + o.FailedLogins,
+		a.Transactions + o.Transactions, a.Rollbacks + o.Rollbacks, a.TransactionTime + o.TransactionTime,
+		a.LoginTime + o.LoginTime, a.SentBytes + o.SentBytes, cmp.Or(o.RoundTrip, a.RoundTrip),
+		a.Retransmissions + o.Retransmissions, a.Segments + o.Segments,
+		a.CacheHits + o.CacheHits, a.CacheMisses + o.CacheMisses, a.LogBytes + o.LogBytes,
+		a.Checkpoints + o.Checkpoints, a.Deadlocks + o.Deadlocks,
+		a.TempBytes + o.TempBytes, a.TempFiles + o.TempFiles, a.RowsRead + o.RowsRead,
+		a.Commits + o.Commits, a.ReadBytes + o.ReadBytes, a.WrittenBytes + o.WrittenBytes,
+		a.HasNetwork || o.HasNetwork, a.HasEngine || o.HasEngine, a.HasCommits || o.HasCommits, a.HasDisk || o.HasDisk,
+		a.Connections.plus(o.Connections),
+	}
+}
+
+const (
+	// maxNames is the number of names in one dimension of a summary's load. The others are combined.
+	maxNames = 5
+	// maxGathered is the number of names of all dimensions from which addLoad drops the lighter ones.
+	maxGathered = 200
+)
+
+// addLoad adds to a list of bounded length, which it modifies.
+func addLoad(sum, more []state.NamedLoad) []state.NamedLoad {
+	for _, l := range more {
+		same := func(s state.NamedLoad) bool { return s.Name == l.Name && s.Dimension == l.Dimension }
+		if i := slices.IndexFunc(sum, same); i >= 0 {
+			sum[i].Time += l.Time
+		} else {
+			sum = append(sum, l)
+		}
+	}
+	if len(sum) > maxGathered {
+		return topLoad(sum, 4*maxNames)
+	}
+	return sum
+}
+
+// topLoad returns the heaviest names of each dimension, followed by the sum of its others. It sorts all.
+func topLoad(all []state.NamedLoad, names int) []state.NamedLoad {
+	slices.SortFunc(all, func(a, b state.NamedLoad) int {
+		return cmp.Or(cmp.Compare(a.Dimension, b.Dimension), cmp.Compare(b.Time, a.Time), cmp.Compare(a.Name, b.Name))
+	})
+	var top []state.NamedLoad
+	for len(all) > 0 {
+		other := state.NamedLoad{Dimension: all[0].Dimension, Name: state.LoadOther}
+		for limit := len(top) + names; len(all) > 0 && all[0].Dimension == other.Dimension; all = all[1:] {
+			if len(top) < limit && all[0].Name != state.LoadOther {
+				top = append(top, all[0])
+			} else {
+				other.Time += all[0].Time
+			}
+		}
+		if other.Time > 0 {
+			top = append(top, other)
+		}
+	}
+	return slices.Clone(top)
+}

@@ -1,0 +1,141 @@
+package trend
+
+import (
+	"maps"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
+
+// maxTick is the longest time between two ticks whose counters still give meaningful rates.
+const maxTick = 2 * time.Minute
+
+// longStatement is the age from which state.Statements.Load counts a statement while it runs.
+const longStatement = time.Second
+
+// Intervals computes the Interval and the Changes of each instance and tick. The zero value is ready for use by one
+// goroutine.
+type Intervals struct {
+	// Resizing reports whether the agent is resizing an instance, and CPUCapped whether a cap has lowered its CPU
+	// limit. Both can be nil.
+	Resizing, CPUCapped func(id string) bool
+
+	previous map[string]*tick
+}
+
+// tick is an instance at its latest tick.
+type tick struct {
+	sample Sample
+	conditions
+	lastDisturbed time.Time
+	// lately is the interval between the latest two readings of the usage.
+	lately   state.Interval
+	readings [2]time.Time
+}
+
+// Report sets Interval and Changes in a snapshot that has its time, measurements, faults and isolation.
+func (iv *Intervals) Report(next *state.Snapshot) {
+	if iv.previous == nil {
+		iv.previous = map[string]*tick{}
+	}
+	for i := range next.Instances {
+		iv.report(next, &next.Instances[i])
+	}
+	maps.DeleteFunc(iv.previous, func(_ string, t *tick) bool { return next.Time.Sub(t.sample.Time) > absentRetention })
+}
+
+func (iv *Intervals) report(next *state.Snapshot, in *state.InstanceStatus) {
+	now := totalsOf(next, in)
+	t := iv.previous[in.ID]
+	if t == nil {
+		t = &tick{sample: now}
+		iv.previous[in.ID] = t
+	}
+	sum := Between(&t.sample, &now, 0)
+	v := sum.Interval()
+	if sum.Statements && max(t.sample.OldestInFlight, now.OldestInFlight) >= longStatement {
+		v.HasLong, v.Elapsed = true, sum.LoadSplit
+	}
+	if v.Length <= 0 || v.Length > maxTick || now.Cgroup != t.sample.Cgroup {
+		v = state.Interval{OOMKills: v.OOMKills, Restarted: v.Restarted}
+	}
+	t.setSampledWaits(&v, in)
+
+	log := changeLog{since: t.sample.Time, now: next.Time}
+	if v.Restarted {
+		log.add(log.now, state.ChangeRestart, "the server restarted")
+	}
+	t.observe(&log, next.Faults, in, iv.CPUCapped != nil && iv.CPUCapped(in.ID))
+	if v.Disturbance = log.disturbance; in.Moving || iv.Resizing != nil && iv.Resizing(in.ID) {
+		v.Disturbance |= state.DisturbedByResize
+	}
+	if v.Disturbed() {
+		t.lastDisturbed = next.Time
+	}
+	t.sample, v.LastDisturbed = now, t.lastDisturbed
+	in.Interval, in.Changes = v, log.changes
+}
+
+// setSampledWaits extends the latest rates of the sampled waits over a tick.
+func (t *tick) setSampledWaits(v *state.Interval, in *state.InstanceStatus) {
+	if in.UsageBefore == nil || in.Usage == nil {
+		return
+	}
+	if readings := [2]time.Time{in.UsageBefore.Time, in.Usage.Time}; readings != t.readings {
+		sum := usageBetween(in.UsageBefore, in.Usage)
+		t.readings, t.lately = readings, sum.Interval()
+	}
+	lately := t.lately
+	extend := func(d time.Duration) time.Duration { return time.Duration(lately.Load(d) * float64(v.Length)) }
+	v.IOTime, v.IOStall, v.HasPressure = extend(lately.IOTime), extend(lately.IOStall), lately.HasPressure
+	if v.Throttled() || !lately.Throttled() { // otherwise the delay is from throttling that has ended
+		v.RunDelay = extend(lately.RunDelay)
+	}
+	// The small share of a busy period must not become the large share of a quiet tick.
+	if v.HasCgroup && lately.CPU > 0 && lately.ContendedShare() < state.ContendedAbove {
+		v.RunDelay = min(v.RunDelay, time.Duration(float64(v.CPU)*lately.RunDelay.Seconds()/lately.CPU.Seconds()))
+	}
+}
+
+// Interval returns the summary in the form that has the shared judgments.
+func (s *Summary) Interval() state.Interval {
+	v := state.Interval{
+		Length: s.Length, OOMKills: s.OOMKills, Restarted: s.Restarts > 0, Disturbance: s.Disturbance,
+		HasStatements: s.Statements, Calls: s.Total.Calls, Time: s.Total.Time, Running: s.InFlight,
+		RunDelay: s.Waits[RunQueue].Total, IOTime: max(s.Block.Sum, s.Fsync.Sum),
+		HasPressure: s.Waits[IO].Known, IOStall: s.Waits[IO].Total,
+	}
+	if s.CPU.Known {
+		v.HasCgroup, v.CPU, v.ThrottledTime = true, s.CPU.Total, s.Waits[Throttled].Total
+		v.UsableMillicores = s.Limits.UsableMillicores
+	}
+	return v
+}
+
+// withoutProbe removes the statements of the active probe from the totals, and from their histogram.
+func (s *Summary) withoutProbe(old, now *Sample, took Histogram) {
+	for _, id := range now.probeDigests {
+		before, d := old.digest(id), now.digest(id)
+		c := d.Counts.minus(before.Counts)
+		load := c.setLoad(before.LoadSplit, d.LoadSplit)
+		t := &s.Total
+		active := less(t.Active(), c.Active())
+		t.Calls, t.Errors, t.Rows = less(t.Calls, c.Calls), less(t.Errors, c.Errors), less(t.Rows, c.Rows)
+		t.Busy, t.Abandoned = less(t.Busy, c.Busy), less(t.Abandoned, c.Abandoned)
+		t.Unfinished, t.Time, s.LoadSplit = active-t.Busy, t.Time.Minus(c.Time), s.LoadSplit.Minus(load)
+		took.remove(d.Histogram.minus(before.Histogram))
+	}
+}
+
+// digest returns the zero value for a digest that the sample does not list.
+func (s *Sample) digest(id string) Digest {
+	for i := range s.Digests {
+		if s.Digests[i].ID == id {
+			return s.Digests[i]
+		}
+	}
+	return Digest{}
+}
+
+// less subtracts down to zero, because totals and digests are not read at the same instant.
+func less[T uint64 | time.Duration](a, b T) T { return a - min(a, b) }

@@ -1,0 +1,125 @@
+package daemon
+
+import (
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
+
+var diagnosisStart = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+// twoTenants has an hour of history. shop/orders-0 was throttled in the first ten minutes, and has a neighbor now.
+func twoTenants(t *testing.T) *Server { return twoTenantsThrottledFor(t, 10*time.Minute) }
+
+func twoTenantsThrottledFor(t *testing.T, length time.Duration) *Server {
+	a := bareAgent(t)
+	for second := 0; second <= 3600; second += 10 {
+		snap := busy(diagnosisStart.Add(time.Duration(second)*time.Second), second)
+		own := &snap.Instances[0]
+		own.Namespace, own.Pod, own.Declared = "shop", "orders-0", &state.Declared{Policy: "shop/orders"}
+		own.Resources.CPUThrottled = min(own.Resources.CPUThrottled, length)
+		own.Isolation = &state.Isolation{Neighbors: []state.NoisyNeighbor{{
+			Resource: state.SharedCPU, Pod: "payroll/batch", Evidence: "payroll usage", Action: "payroll grade", Since: snap.Time,
+		}}}
+		snap.Instances[1].Instance = state.Instance{ID: "payroll/orders-0/pg", Namespace: "payroll", Pod: "orders-0"}
+		a.trends.Add(snap)
+		a.snapshots.Publish(snap)
+	}
+	return NewServer(a, nil)
+}
+
+func TestDiagnoseRevealsNothingOfOtherNamespaces(t *testing.T) {
+	s := twoTenants(t)
+	for _, counters := range []bool{false, true} {
+		reply, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{Namespace: "shop", Pod: "orders-0", Counters: counters})
+		require.NoError(t, err)
+		require.Contains(t, reply.String(), "shop/orders-0/pg")
+		require.NotContains(t, reply.String(), "payroll")
+		if !counters {
+			require.Contains(t, reply.String(), "another pod on the node competes for the CPU")
+			require.InDelta(t, 100, reply.Digests[0].CallsPerSecond, 0.01)
+			require.Len(t, reply.Steps, 30)
+		}
+		for _, r := range []*agentpb.DiagnoseRequest{
+			{}, {Namespace: "shop", Pod: "missing"}, {Namespace: "shop", Pod: "orders-0", Instance: "payroll/orders-0/pg"},
+		} {
+			r.Counters = counters
+			_, err := s.Diagnose(t.Context(), r)
+			require.Error(t, err)
+			require.NotContains(t, err.Error(), "payroll")
+		}
+	}
+}
+
+func TestDiagnoseLooksBack(t *testing.T) {
+	s := twoTenants(t)
+	at := func(offset time.Duration) string {
+		reply, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{
+			Namespace: "shop", Pod: "orders-0", Until: timestamppb.New(diagnosisStart.Add(offset)), Since: durationpb.New(time.Minute),
+		})
+		if err != nil {
+			return err.Error()
+		}
+		return reply.String()
+	}
+	past := at(7 * time.Minute)
+	require.Contains(t, past, "cpu-throttled")
+	require.NotContains(t, past, "kubectl mooring resize", "the throttling has ended since")
+	require.Contains(t, past, "widened:true")
+	require.Contains(t, past, "5-minute steps")
+	require.NotContains(t, past, "noisy-neighbor")
+	ended, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{
+		Namespace: "shop", Pod: "orders-0", Until: timestamppb.New(diagnosisStart.Add(12 * time.Minute)),
+	})
+	require.NoError(t, err)
+	require.Equal(t, diagnosisStart.Add(10*time.Minute), ended.Explain.Findings[0].Until.AsTime())
+	require.NotContains(t, at(30*time.Minute), "cpu-throttled")
+	require.Contains(t, at(-time.Minute), "starts at 2026-03-01T12:00:00Z")
+
+	s.agent.snapshots.Publish(&state.Snapshot{Time: diagnosisStart.Add(time.Hour)})
+	require.Contains(t, at(7*time.Minute), "cpu-throttled", "after the server has exited")
+}
+
+func TestAdviceIsWordedForTheCaller(t *testing.T) {
+	s := twoTenantsThrottledFor(t, time.Hour)
+	throttling := func(r *agentpb.ExplainReply) *agentpb.Finding {
+		i := slices.IndexFunc(r.Findings, func(f *agentpb.Finding) bool { return f.Kind == "cpu-throttled" })
+		require.GreaterOrEqual(t, i, 0)
+		return r.Findings[i]
+	}
+	from := func(listener net.Addr) *agentpb.ExplainReply {
+		reply, err := s.Diagnose(peer.NewContext(t.Context(), &peer.Peer{LocalAddr: listener}), &agentpb.DiagnoseRequest{
+			Namespace: "shop", Pod: "orders-0",
+		})
+		require.NoError(t, err)
+		return reply.Explain
+	}
+	local, remote := from(&net.UnixAddr{Net: "unix"}), from(&net.TCPAddr{})
+	require.Contains(t, throttling(local).Next, "mooringctl top")
+	require.False(t, local.ForKubectl)
+	require.Contains(t, throttling(remote).Next, "kubectl mooring top")
+	require.Contains(t, throttling(remote).Next, "kubectl mooring resize -n shop --policy orders")
+	require.True(t, remote.ForKubectl)
+	require.NotContains(t, remote.String(), "mooringctl")
+	require.Equal(t, "raise-cpu", throttling(remote).Advice[0].Action)
+	require.Equal(t, "cpu", throttling(remote).Cause.GetResource())
+}
+
+func TestCountersOfAPastWindow(t *testing.T) {
+	reply, err := twoTenants(t).Diagnose(t.Context(), &agentpb.DiagnoseRequest{
+		Namespace: "shop", Pod: "orders-0", Counters: true, Until: timestamppb.New(diagnosisStart.Add(10 * time.Minute)),
+	})
+	require.NoError(t, err)
+	require.EqualValues(t, 300, reply.Counters.Time.Seconds-reply.CountersBefore.Time.Seconds)
+	require.EqualValues(t, 30000, reply.Counters.Instances[0].Digests[0].Counts.Calls)
+	require.InEpsilon(t, 37*time.Millisecond, histogramAt(37*time.Millisecond).Quantile(0.99), 0.003)
+}

@@ -1,0 +1,119 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/mooring-dev/mooring/agent/advisor/planner"
+	"github.com/mooring-dev/mooring/agent/advisor/plans"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/agent/storage/history"
+)
+
+// dialer logs in to servers with the accounts of their active probes.
+func (a *Agent) dialer() activeprobe.LoginDialer {
+	return activeprobe.LoginDialer{Logins: a.probes.Prober(), ProcRoot: a.host.ProcRoot(), Budgets: &a.probes.Prober().Budgets}
+}
+
+// newPlans returns the tracker of execution plans. It reads a.archive only once the agent runs.
+func (a *Agent) newPlans() *plans.Tracker {
+	a.statements.Planned = a.probes.Plans
+	budgets := a.dialer().Budgets
+	return plans.New(plans.Config{
+		Budgets: budgets,
+		Samples: a.records.Samples(), Steps: a.trends, Text: a.probe.DigestText,
+		Open: func(ctx context.Context, in *state.Instance) plans.Planner {
+			return planner.New(in.Engine, budgets.Of(in.ID), func(database string) (activeprobe.Conn, error) {
+				c, _, err := a.dialer().Dial(ctx, in, database)
+				return c, err
+			})
+		},
+		Stored: func(ctx context.Context, id string) []*agentpb.ExecutionPlan {
+			x, _ := a.identityOf(func(x trend.Identity) bool { return x.ID == id })
+			stored, _ := a.archive.Plans(ctx, history.Query{Identity: x}) // the archive logs its errors
+			return stored
+		},
+	})
+}
+
+// plansServer serves execution plans on the node's socket and to controllers.
+type plansServer struct {
+	agentpb.UnimplementedPlansServer
+	*Server
+}
+
+// QueryPlan implements agentpb.PlansServer.
+func (s plansServer) QueryPlan(ctx context.Context, r *agentpb.QueryPlanRequest) (*agentpb.QueryPlanReply, error) {
+	snap, err := s.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	reply, err := s.agent.queryPlan(ctx, snap, r)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	reply.Text = sanitizeUTF8(reply.Text)
+	// Plans from before the namespace was created belong to a namespace that was deleted.
+	reply.Plans = slices.DeleteFunc(slices.Clone(reply.Plans), func(p *agentpb.ExecutionPlan) bool {
+		return p.GetLastSeen().AsTime().Before(timeOf(r.GetNotBefore()))
+	})
+	return reply, nil
+}
+
+func (a *Agent) queryPlan(ctx context.Context, snap *state.Snapshot, r *agentpb.QueryPlanRequest) (*agentpb.QueryPlanReply, error) {
+	if !agentpb.IsStatement(r.GetDigest()) { // it is not repeated, because it may be SQL
+		return nil, reject.Invalid(errors.New("the digest must be the 16 hexadecimal digits that identify a statement, not SQL"))
+	}
+	x, err := a.plannedInstance(ctx, snap, r)
+	if err != nil {
+		return nil, err
+	}
+	in, _ := snap.Find(x.ID) // it is nil while the server is down
+	reply := &agentpb.QueryPlanReply{Digest: r.GetDigest()}
+	switch engine := state.Engine(x.Engine); {
+	case x.NoText || r.GetNoText():
+		reply.Unavailable = "plans are hidden together with the statement texts: see spec.statements of the policy"
+	case !planner.Supports(engine):
+		reply.Unavailable = "Mooring has no plans for " + x.Engine + ": ask an instance of PostgreSQL, MySQL, MariaDB, TiDB or MongoDB"
+	case in == nil:
+		reply.Unavailable = "the server is not running on this node"
+		stored, _ := a.archive.Plans(ctx, history.Query{Identity: x}) // the archive logs its errors
+		for _, p := range slices.Backward(stored) {
+			if p.GetDigest() == r.GetDigest() && len(reply.Plans) < plans.MaxPlans {
+				reply.Plans = append(reply.Plans, p)
+			}
+		}
+	case !a.plans.Enabled(&in.Instance):
+		reply.Unavailable = "plans are not enabled: set spec.probe.plans in the policy, or \"plans\" in the logins file, " +
+			"and keep digests on (see docs/plans.md)"
+	default:
+		if reply = a.plans.Request(ctx, &in.Instance, r.GetDigest(), r.GetRefresh()); reply == nil {
+			return nil, reject.Refused(fmt.Errorf("the agent has no text of digest %s on %q: take a digest from the output of diagnose",
+				r.GetDigest(), x.Name))
+		}
+	}
+	return reply, nil
+}
+
+// plannedInstance finds the instance of a request.
+func (a *Agent) plannedInstance(ctx context.Context, snap *state.Snapshot, r *agentpb.QueryPlanRequest) (trend.Identity, error) {
+	name, matches := r.GetPod(), selectedBy(ctx, r)
+	if onLocalSocket(ctx) && r.GetPod() == "" {
+		in, err := snap.Find(r.GetInstance())
+		if err != nil {
+			return trend.Identity{}, reject.Invalid(err)
+		}
+		name, matches = in.Name, func(x trend.Identity) bool { return x.ID == in.ID }
+	}
+	x, found := a.identityOf(matches)
+	if !found {
+		return x, reject.Refused(fmt.Errorf("the agent knows no database server in %q", name))
+	}
+	return x, nil
+}

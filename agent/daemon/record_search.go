@@ -1,0 +1,130 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/agent/statements/record"
+	"github.com/mooring-dev/mooring/agent/storage/recordstore"
+)
+
+// These limit a reply, which gRPC clients accept up to 4 MiB.
+const maxFoundRecords, maxFoundBytes = 2000, 3 << 20
+
+var errRecordsOff = errors.New("records are not kept on this node: start the agent with --records-mib and --history-mib above 0")
+
+// probeRecordStore reports whether records can be searched.
+func (a *Agent) probeRecordStore() (string, error) {
+	if a.archive.Records() == nil {
+		return "", errRecordsOff
+	}
+	return fmt.Sprintf("keeps up to %d MiB of records", a.cfg.RecordsMiB), nil
+}
+
+// recordsServer serves the stored records on the node's socket and to controllers.
+type recordsServer struct {
+	agentpb.UnimplementedStoredRecordsServer
+	agent *Agent
+}
+
+// SearchRecords implements agentpb.StoredRecordsServer.
+func (s recordsServer) SearchRecords(ctx context.Context, r *agentpb.SearchRecordsRequest) (*agentpb.SearchRecordsReply, error) {
+	reply, err := s.agent.searchRecords(ctx, r)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return reply, nil
+}
+
+func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsRequest) (*agentpb.SearchRecordsReply, error) {
+	if err := agentpb.CheckSearch(r.GetFilter(), r.GetGroupBy()); err != nil {
+		return nil, reject.Invalid(err)
+	}
+	if a.archive.Records() == nil {
+		return nil, reject.Refused(errRecordsOff)
+	}
+	notBefore := timeOf(r.GetNotBefore())
+	x, found := a.identityOf(selectedBy(ctx, r))
+	snap := a.Snapshot()
+	if !found || snap == nil {
+		return nil, reject.Refused(fmt.Errorf("the agent has no records of pod %q: it has not found a database server there", r.GetPod()))
+	}
+	in, _ := snap.Find(x.ID) // it is nil while the server is down
+	if r.GetNoText() && in == nil {
+		a.archive.HideTexts(x)
+	}
+	q := recordstore.Query{
+		Key: x.Key, Since: slices.MaxFunc([]time.Time{timeOf(r.GetSince()), notBefore}, time.Time.Compare), Until: timeOf(r.GetUntil()),
+		Running: r.GetRunning(), Slowest: r.GetSlowest(), NoText: x.NoText || r.GetNoText() && in == nil,
+		Filter: r.GetFilter(), Limit: int(min(r.GetLimit(), maxFoundRecords)), GroupBy: r.GetGroupBy(),
+	}
+	result := a.archive.SearchRecords(ctx, q)
+	result.Gaps = slices.DeleteFunc(result.Gaps, func(g recordstore.Gap) bool { return precedesInstance(g, x) })
+	reply := foundToPB(result, x, a.cfg.NodeName)
+	if err := a.archive.Err(); err != nil {
+		reply.Notes = append(reply.Notes, err.Error())
+	}
+
+	addGap := func(reason string, until time.Time) {
+		reply.Gaps = append(reply.Gaps, &agentpb.RecordGap{Reason: reason, Since: timeToPB(q.Since), Until: timeToPB(until)})
+	}
+	if x.First.After(q.Since) {
+		addGap(agentpb.GapUnmonitored, x.First)
+	}
+	if q.NoText && (q.Filter.GetTable() != "" || slices.Contains(q.GroupBy, agentpb.ByTable)) {
+		addGap(agentpb.GapTextless, q.Until)
+	}
+	if in != nil && in.Statements == nil {
+		addGap(agentpb.GapOff, q.Until)
+	}
+
+	if in != nil {
+		reply.Notes = append(reply.Notes, a.statements.Unrecorded(in, q.Filter.GetTraceId() != "")...)
+		if reply.NoTraces = !a.statements.ReadsTraces(); in.Statements != nil {
+			reply.SlowThreshold = durationpb.New(in.Statements.Threshold)
+		}
+	}
+	return reply, nil
+}
+
+// precedesInstance reports whether a gap is an agent's downtime that ended when the instance was first seen.
+func precedesInstance(g recordstore.Gap, x trend.Identity) bool {
+	return g.Reason == record.GapStopped && g.Until.Before(x.First.Add(2*trend.Step))
+}
+
+func foundToPB(found recordstore.Result, x trend.Identity, node string) *agentpb.SearchRecordsReply {
+	reply, size := &agentpb.SearchRecordsReply{Matched: found.Matched, Groups: found.Groups}, 0
+	for _, rec := range found.Records {
+		rec.Node, rec.Namespace, rec.Pod, rec.Instance, rec.Engine = node, x.Owner.Namespace, x.Owner.Pod, x.ID, x.Engine
+		out := recordToPB(record.Delivery{Record: rec})
+		for u := range rec.Tables.All() {
+			out.Tables = append(out.Tables, sanitizeUTF8(u.String()))
+		}
+		if size += proto.Size(out); size > maxFoundBytes {
+			break
+		}
+		reply.Records = append(reply.Records, out)
+	}
+	for _, g := range found.Groups {
+		g.Text = state.Truncate(g.Text, defaultTextBytes, "…")
+		for i := range g.Keys {
+			g.Keys[i] = sanitizeUTF8(g.Keys[i])
+		}
+	}
+	for _, g := range found.Gaps {
+		reply.Gaps = append(reply.Gaps, &agentpb.RecordGap{
+			Kind: g.Kind, Reason: g.Reason, Count: g.Count, Since: timeToPB(g.Since), Until: timeToPB(g.Until),
+		})
+	}
+	return reply
+}

@@ -1,0 +1,66 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/agent/statements/record"
+)
+
+// Records implements agentpb.AgentServer. It streams new records, or resumes from the position at which
+// the caller disconnected.
+func (s *Server) Records(r *agentpb.RecordsRequest, stream grpc.ServerStreamingServer[agentpb.Record]) error {
+	id, err := s.checkRecordsRequest(r)
+	if err != nil {
+		return err
+	}
+	sub, cancel := s.agent.records.Recorder().SubscribeAfter(id, r.GetKinds(), record.Position{Run: r.GetRun(), Number: r.GetAfter()})
+	defer cancel()
+	if err := stream.SendHeader(nil); err != nil { // confirms the subscription before the first record
+		return err
+	}
+	for {
+		select {
+		case <-stream.Context().Done():
+			return nil
+		case d := <-sub.C:
+			if err := stream.Send(recordToPB(d)); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// checkRecordsRequest returns the ID of the requested instance, or "" for all instances. It rejects a request that
+// could never receive a record.
+func (s *Server) checkRecordsRequest(r *agentpb.RecordsRequest) (id string, err error) {
+	snap, err := s.lastSnapshot()
+	if err != nil {
+		return "", err
+	}
+	for _, k := range r.GetKinds() {
+		if known := record.Kinds(); !slices.Contains(known, k) {
+			return "", statusOf(reject.Invalid(fmt.Errorf("kind %q must be one of %q", k, known)))
+		}
+	}
+	if id, err = instanceFilter(snap, r.GetInstance()); err != nil {
+		return "", err
+	}
+	if snap.Probe.Mode == "off" {
+		return "", statusOf(reject.Refused(errors.New("statements are not recorded while the statement probe is off: " + snap.Probe.Detail)))
+	}
+	return id, nil
+}
+
+// probeAudit reports where audit records are stored.
+func (a *Agent) probeAudit() (string, error) {
+	if a.cfg.Records == "" {
+		return "", errors.New("statement records are not stored: start the agent with --records, or view them live with mooringctl records on the node")
+	}
+	return "statement records are written to " + a.cfg.Records, nil
+}

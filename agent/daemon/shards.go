@@ -1,0 +1,67 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/node/reject"
+)
+
+// shardsServer receives the leader's comparisons of shards.
+type shardsServer struct {
+	agentpb.UnimplementedShardsServer
+	agent *Agent
+}
+
+// SetComparisons implements agentpb.ShardsServer.
+func (s shardsServer) SetComparisons(
+	ctx context.Context, r *agentpb.SetComparisonsRequest,
+) (*agentpb.SetComparisonsReply, error) {
+	leave, err := s.agent.fence.enter(ctx, r.GetEpoch(), true)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	defer leave()
+	s.agent.findings.Peers.Set(r.GetByInstance(), time.Now())
+	for id, c := range r.GetByInstance() {
+		if err := s.agent.inherit(id, c.GetFormerPrimary()); err != nil {
+			return nil, statusOf(reject.Invalid(err))
+		}
+	}
+	return &agentpb.SetComparisonsReply{}, nil
+}
+
+// bequest returns the baseline of a primary that was replaced at the given time.
+func (a *Agent) bequest(id string, replaced time.Time) (*agentpb.HistoryReply, error) {
+	h, err := a.trends.HistoryWithRestored(id)
+	if err != nil {
+		return nil, statusOf(reject.Refused(err))
+	}
+	h.Baseline = a.findings.Baselines.Of(h.Key)
+
+	data, err := h.Bequest(replaced).Encode()
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return &agentpb.HistoryReply{Instance: sanitizeUTF8(h.ID), Baseline: data}, nil
+}
+
+// inherit gives a new primary the result of bequest, which may be empty.
+func (a *Agent) inherit(id string, bequest []byte) error {
+	if len(bequest) == 0 {
+		return nil
+	}
+	baseline, err := trend.DecodeBaseline(bequest)
+	if err != nil {
+		return err
+	}
+	x, found := a.identityOf(func(x trend.Identity) bool { return x.ID == id })
+	if !found {
+		return fmt.Errorf("%w of %q", trend.ErrUnknown, id)
+	}
+	a.findings.Baselines.Set(x.Key, baseline, x.Last)
+	return nil
+}

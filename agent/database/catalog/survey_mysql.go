@@ -1,0 +1,370 @@
+package catalog
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+)
+
+const (
+	mysqlSettingsQuery = `/* mooring */ SHOW GLOBAL VARIABLES WHERE Variable_name IN (%s)
+OR Variable_name IN (%s) AND Value REGEXP '^(ON|OFF|YES|NO|-?[0-9.]+)$'`
+	mysqlSessionsQuery = `/* mooring */ SELECT DISTINCT USER, IF(HOST LIKE '%%:%%',
+LEFT(HOST, CHAR_LENGTH(HOST) - CHAR_LENGTH(SUBSTRING_INDEX(HOST, ':', -1))), '') FROM information_schema.PROCESSLIST
+WHERE ID <> CONNECTION_ID() AND HOST <> '' AND COMMAND NOT IN ('Daemon', 'Connect') AND USER NOT LIKE '%% user' LIMIT %d`
+	mysqlAccountsQuery = `/* mooring */ SELECT name, host, can_login, no_password, superuser, roles FROM mooring.accounts LIMIT %d`
+	mysqlRoutinesQuery = `/* mooring */ SELECT mooring.routines()`
+	mysqlUptimeQuery   = `/* mooring */ SHOW GLOBAL STATUS LIKE 'Uptime'`
+	mysqlSchemasQuery  = `/* mooring */ SELECT SCHEMA_NAME FROM information_schema.SCHEMATA WHERE LOWER(SCHEMA_NAME) NOT IN
+('mysql', 'sys', 'information_schema', 'performance_schema', 'metrics_schema', 'mooring', 'mysql_innodb_cluster_metadata',
+'sys_operator', '_vt') AND SCHEMA_NAME NOT LIKE '#%%' ORDER BY 1 LIMIT %d`
+	// MariaDB answers this from the directory, without opening a table.
+	mysqlNamesQuery = `/* mooring */ SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? ORDER BY 1 LIMIT %d, %d`
+	namesPerPage    = 10_000
+)
+
+// These take a schema and the names of some of its tables. The first column is the table.
+const (
+	mysqlPage      = ` WHERE TABLE_SCHEMA = ? AND TABLE_NAME IN (%s)`
+	mysqlPageSizes = `SELECT TABLE_NAME, TABLE_TYPE, TABLE_ROWS, DATA_LENGTH + INDEX_LENGTH, CREATE_OPTIONS
+FROM information_schema.TABLES` + mysqlPage
+	mysqlPageKeys = `SELECT TABLE_NAME, INDEX_NAME, COLUMN_NAME, NON_UNIQUE, INDEX_TYPE, CONCAT_WS(' ', COLLATION, SUB_PART), HIDDEN
+FROM information_schema.STATISTICS` + mysqlPage + ` ORDER BY TABLE_NAME, INDEX_NAME, SEQ_IN_INDEX`
+	mysqlPageReferences = `SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME FROM information_schema.KEY_COLUMN_USAGE` + mysqlPage + `
+AND REFERENCED_TABLE_NAME IS NOT NULL AND ORDINAL_POSITION = 1`
+	mysqlPageScans = `SELECT OBJECT_NAME, INDEX_NAME, COUNT_STAR FROM performance_schema.table_io_waits_summary_by_index_usage
+WHERE OBJECT_TYPE = 'TABLE' AND OBJECT_SCHEMA = ? AND OBJECT_NAME IN (%s) AND COUNT_STAR > 0`
+	mariadbPageScans = `SELECT TABLE_NAME, INDEX_NAME, ROWS_READ FROM information_schema.INDEX_STATISTICS` + mysqlPage
+	tidbPageScans    = `SELECT TABLE_NAME, INDEX_NAME, QUERY_TOTAL FROM information_schema.TIDB_INDEX_USAGE` + mysqlPage
+)
+
+// mysqlModifiedQueries return SCHEMA/TABLE and the changed rows.
+var mysqlModifiedQueries = map[state.Engine]string{
+	state.MySQL:   `SELECT NAME, MODIFIED_COUNTER FROM information_schema.INNODB_TABLESTATS WHERE MODIFIED_COUNTER >= 1000`,
+	state.MariaDB: `SELECT NAME, MODIFIED_COUNTER FROM information_schema.INNODB_SYS_TABLESTATS WHERE MODIFIED_COUNTER >= 1000`,
+	state.TiDB: `SELECT CONCAT(t.TABLE_SCHEMA, '/', t.TABLE_NAME), m.modify_count FROM mysql.stats_meta m
+JOIN information_schema.TABLES t ON t.TIDB_TABLE_ID = m.table_id WHERE m.modify_count >= 1000`,
+}
+
+// TiDB's own version follows that of the MySQL which it imitates.
+var mysqlVersion = regexp.MustCompile(`^(?:.*TiDB-v)?([0-9.]*[0-9])`)
+
+func placeholders(n int) string { return strings.TrimSuffix(strings.Repeat("?, ", n), ", ") }
+
+func mysqlSettings(s *survey) error {
+	names, more := append(s.listedNames(), "version"), append(s.moreNames(), "")
+	query := fmt.Sprintf(mysqlSettingsQuery, placeholders(len(names)), placeholders(len(more)))
+	rows, err := s.table(2, slices.Concat([]string{query}, names, more)...)
+	for _, row := range rows {
+		if row[0] != "version" {
+			s.addSetting(row[0], Setting{Value: row[1]})
+			continue
+		}
+		if m := mysqlVersion.FindStringSubmatch(row[1]); m != nil {
+			s.Version = m[1]
+		}
+		if strings.Contains(row[1], "MariaDB") { // it may have been declared as mysql
+			s.Engine = state.MariaDB
+		}
+	}
+	return err
+}
+
+func mysqlSessions(s *survey) error {
+	rows, err := s.table(2, fmt.Sprintf(mysqlSessionsQuery, maxSessions+1))
+	for _, row := range rows {
+		s.addSession(row[0], "", strings.Replace(withoutPort(row[1]), "localhost", "127.0.0.1", 1), row[1] == "")
+	}
+	return err
+}
+
+func surveyMySQL(s *survey) {
+	s.read(Accounts, mysqlAccounts)
+	if s.Engine != state.TiDB && (slices.Contains(s.Features, Triggers) || slices.Contains(s.Features, Procedures)) {
+		s.read(Routines, mysqlRoutines)
+	}
+	t := &mysqlTables{survey: s, memory: s.Budget.Memory(), pageSize: firstPage}
+	s.read(IndexUse, t.chooseScans)
+	s.read(Tables, t.readSchemas)
+	if gap, incomplete := s.Gaps[Tables]; incomplete && s.Engine != state.TiDB { // InnoDB's view opens all tables
+		s.Gaps[Modified] = gap
+		return
+	}
+	s.read(Modified, mysqlModified)
+}
+
+// sees fails without a request that the server denies, because a denial counts as an error of the instance.
+func (s *survey) sees(schema, table string) error {
+	rows, err := s.Ask(mysqlColumns, schema, table)
+	if len(rows) == 0 && err == nil {
+		return errDenied
+	}
+	return err
+}
+
+func mysqlAccounts(s *survey) error {
+	if err := s.sees("mooring", "accounts"); err != nil {
+		return err
+	}
+	rows, err := s.table(6, fmt.Sprintf(mysqlAccountsQuery, maxAccounts+1))
+	for _, row := range rows {
+		err = s.addAccount(Account{
+			Name: row[0], Host: row[1], CanLogin: row[2] == "1", NoPassword: row[3] == "1", Superuser: row[4] == "1",
+			roles: strings.Split(row[5], "\n"),
+		})
+	}
+	return err
+}
+
+func mysqlRoutines(s *survey) error {
+	row, err := s.row(1, mysqlRoutinesQuery)
+	if err != nil || row[0] == "" {
+		return err
+	}
+	var all [][4]string
+	if json.Unmarshal([]byte(row[0]), &all) != nil {
+		return errMalformed
+	}
+	for _, r := range all {
+		o := Object{Feature: Procedures, Kind: r[0], Schema: r[1], Table: r[2], Name: r[3]}
+		if o.Kind == "TRIGGER" {
+			o.Feature = Triggers
+		}
+		s.addObject(o)
+	}
+	return nil
+}
+
+var (
+	innoDBPartition = regexp.MustCompile(`#[pP]#.*`)
+	innoDBEscape    = regexp.MustCompile(`@[0-9a-f]{4}`)
+)
+
+// innoDBTable returns the table of a name such as my@002dshop/orders#p#p0.
+func innoDBTable(name string) string {
+	return innoDBEscape.ReplaceAllStringFunc(innoDBPartition.ReplaceAllString(name, ""), func(escape string) string {
+		code, _ := strconv.ParseUint(escape[1:], 16, 16) // the pattern admits only digits
+		return string(rune(code))
+	})
+}
+
+func mysqlModified(s *survey) error {
+	query := mysqlModifiedQueries[s.Engine]
+	if s.Engine == state.MySQL && !AtLeast(s.Version, 8) {
+		query = mysqlModifiedQueries[state.MariaDB]
+	}
+	rows, err := s.table(2, fmt.Sprintf("/* mooring */ %s LIMIT %d", query, maxObjects))
+	counts := map[string]int64{}
+	for _, row := range rows {
+		counts[innoDBTable(row[0])] += countOf(row[1])
+	}
+	for _, t := range s.Tables {
+		t.Modified = counts[t.Schema+"/"+t.Table]
+	}
+	return err
+}
+
+// mysqlTables reads the tables in pages, so that no request holds the server's dictionary for long.
+type mysqlTables struct {
+	*survey
+	// scans is the query for the use of indexes, or "".
+	scans string
+	// memory is what further tables may add to the server's caches. pageSize is the number of tables in the next page.
+	memory   int64
+	pageSize int
+	// The page has some tables of one schema.
+	schema string
+	names  []string
+	byName map[string]*Table
+}
+
+func (t *mysqlTables) chooseScans(s *survey) error {
+	on := func(name string) bool { return s.Settings[name].Value == "ON" }
+	switch {
+	case s.Engine == state.TiDB && !AtLeast(s.Version, 8):
+		return cutBy("TiDB counts the use of indexes only from version 8", "upgrade TiDB, or exempt the check")
+	case s.Engine == state.TiDB:
+		t.scans = tidbPageScans
+	case on("performance_schema"):
+		t.scans = mysqlPageScans
+	case on("userstat"): // it may have been off since the start
+		t.scans = mariadbPageScans
+		return nil
+	case s.Engine == state.MariaDB:
+		return cutBy("the server does not count the use of indexes", "set userstat or performance_schema to ON")
+	default:
+		return cutBy("the server does not count the use of indexes", "set performance_schema to ON")
+	}
+	row, err := s.row(2, mysqlUptimeQuery)
+	if err == nil {
+		s.CountedSince = time.Now().Add(-time.Duration(max(0, countOf(row[1]))) * time.Second)
+	}
+	return err
+}
+
+func (t *mysqlTables) readSchemas(s *survey) error {
+	// Without a global privilege, the server hides tables instead of denying the request.
+	if err := s.sees("mysql", "db"); err != nil {
+		return err
+	}
+	if s.Engine == state.MySQL && AtLeast(s.Version, 8) { // otherwise sizes are a day old, and reading them writes a cache
+		if _, err := s.Ask("/* mooring */ SET SESSION information_schema_stats_expiry = 0"); err != nil {
+			return err
+		}
+	}
+	schemas, err := s.table(1, fmt.Sprintf(mysqlSchemasQuery, maxTables+1))
+	if len(schemas) > maxTables {
+		return tooMany(maxTables, "schemas")
+	}
+	for _, row := range schemas {
+		t.schema = row[0]
+		if err := t.readSchema(); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func (t *mysqlTables) readSchema() error {
+	for offset := 0; ; offset += namesPerPage {
+		if offset > maxTables {
+			return tooMany(maxTables, "tables")
+		}
+		rows, err := t.table(1, fmt.Sprintf(mysqlNamesQuery, offset, namesPerPage), t.schema)
+		for names := slices.Concat(rows...); len(names) > 0; names = names[len(t.names):] {
+			if err := t.choosePage(names); err != nil {
+				return err
+			}
+			err := t.readPage()
+			if f, ok := errors.AsType[*activeprobe.Failure](err); ok && f.Answered && f.Reason == activeprobe.ReasonTimeout {
+				t.read(Tables, func(*survey) error { return errLockedTable })
+			} else if err != nil {
+				return err
+			}
+		}
+		if len(rows) < namesPerPage {
+			return err
+		}
+	}
+}
+
+func (t *mysqlTables) askPage(columns int, query string) ([][]string, error) {
+	query = "/* mooring */ " + fmt.Sprintf(query, placeholders(len(t.names)))
+	rows, err := t.table(columns, slices.Concat([]string{query, t.schema}, t.names)...)
+	// The comparison can ignore letter case.
+	return slices.DeleteFunc(rows, func(row []string) bool { return !slices.Contains(t.names, row[0]) }), err
+}
+
+var errLockedTable = cutBy("some tables are locked or too slow to open, and were skipped", "inspect again when no DDL is running")
+
+func (t *mysqlTables) readPage() error {
+	t.byName = map[string]*Table{}
+	rows, err := t.askPage(5, mysqlPageSizes)
+	for _, row := range rows {
+		switch row[1] {
+		case "VIEW":
+			t.addObject(Object{Feature: Views, Kind: "VIEW", Schema: t.schema, Name: row[0]})
+		case "BASE TABLE", "SYSTEM VERSIONED":
+			t.byName[row[0]] = &Table{
+				Name: Name{t.schema, row[0]}, Rows: countOf(row[2]), DataBytes: max(0, countOf(row[3])),
+				Partitioned: strings.Contains(row[4], "partitioned"), Keyless: true,
+			}
+		}
+	}
+	for _, add := range []func() error{t.addIndexes, t.addReferences} {
+		if err == nil {
+			err = add()
+		}
+	}
+	if t.scans != "" {
+		t.read(IndexUse, t.addScans)
+	}
+	for _, name := range t.names {
+		if table := t.byName[name]; table != nil && err == nil {
+			err = t.addTable(table)
+		}
+	}
+	return err
+}
+
+// hidden returns the expression for an index that the optimizer ignores.
+func (t *mysqlTables) hidden() string {
+	switch {
+	case t.Engine == state.MariaDB && AtLeast(t.Version, 10, 6):
+		return "IGNORED = 'YES'"
+	case t.Engine == state.TiDB, t.Engine == state.MySQL && AtLeast(t.Version, 8):
+		return "IS_VISIBLE = 'NO'"
+	}
+	return "0"
+}
+
+func (t *mysqlTables) addIndexes() error {
+	rows, err := t.askPage(7, strings.Replace(mysqlPageKeys, "HIDDEN", t.hidden(), 1))
+	for _, row := range rows {
+		table, name, column, method := t.byName[row[0]], row[1], row[2], row[4]
+		if table == nil {
+			continue
+		}
+		if table.index(name) == nil {
+			table.Keyless = table.Keyless && name != "PRIMARY"
+			table.Indexes = append(table.Indexes, Index{
+				Name: name, Primary: name == "PRIMARY", Fixed: name == "PRIMARY", Unique: row[3] == "0", Invalid: row[6] == "1",
+				// The server does not count the use of other kinds.
+				Ordered: method == "BTREE", Variant: method, Needed: method != "BTREE",
+			})
+		}
+		x := table.index(name)
+		x.Parts = append(x.Parts, column+"\x00"+row[5])
+		if column == "" || column == "NULL" { // its expression can contain literals, so it is not read
+			x.Variant = name
+		}
+	}
+	return err
+}
+
+func (t *mysqlTables) addReferences() error {
+	rows, err := t.askPage(3, mysqlPageReferences)
+	for _, row := range rows {
+		table := t.byName[row[0]]
+		if table == nil {
+			continue
+		}
+		t.addObject(Object{Feature: ForeignKeys, Kind: "FOREIGN KEY", Schema: t.schema, Table: row[0], Name: row[1]})
+		for i := range table.Indexes {
+			x := &table.Indexes[i]
+			x.Needed = x.Needed || strings.HasPrefix(x.Parts[0], row[2]+"\x00")
+		}
+	}
+	return err
+}
+
+func (t *mysqlTables) addScans(*survey) error {
+	rows, err := t.askPage(3, t.scans)
+	if err != nil {
+		t.scans = "" // one denial is enough
+	}
+	for _, row := range rows {
+		if x := t.byName[row[0]].index(row[1]); x != nil {
+			x.Scans = countOf(row[2])
+		}
+	}
+	return err
+}
+
+// index returns nil if the table has none of that name. t may be nil.
+func (t *Table) index(name string) *Index {
+	for i := 0; t != nil && i < len(t.Indexes); i++ {
+		if strings.EqualFold(t.Indexes[i].Name, name) {
+			return &t.Indexes[i]
+		}
+	}
+	return nil
+}

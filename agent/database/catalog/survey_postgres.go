@@ -1,0 +1,299 @@
+package catalog
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+)
+
+// What is set only for Mooring's own session says nothing about the server.
+const postgresSettingsQuery = `/* mooring */ SELECT name, current_setting(name), setting, context = 'postmaster' FROM pg_settings
+WHERE (name = ANY (string_to_array($1, ' ')) OR lower(name) = ANY (string_to_array(lower($2), ' ')) AND vartype <> 'string')
+AND source NOT IN ('client', 'user', 'database', 'database user', 'session')
+UNION ALL SELECT '', split_part(current_setting('server_version'), ' ', 1), '', false`
+
+const postgresOverridesQuery = `/* mooring */ SELECT r.rolname, d.datname, split_part(c, '=', 1), split_part(c, '=', 2)
+FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) c LEFT JOIN pg_roles r ON r.oid = s.setrole
+LEFT JOIN pg_database d ON d.oid = s.setdatabase WHERE split_part(c, '=', 1) = 'synchronous_commit' LIMIT %d`
+
+const postgresSessionsQuery = `/* mooring */ SELECT DISTINCT usename, application_name, host(client_addr), client_port = -1
+FROM pg_stat_activity WHERE usename IS NOT NULL AND (client_port IS NOT NULL OR datname IS NOT NULL AND backend_type IS NULL)
+AND pid <> pg_backend_pid() LIMIT %d`
+
+const postgresAccountsQuery = `/* mooring */ SELECT r.rolname, r.rolcanlogin, r.rolsuper,
+(SELECT json_agg(pg_get_userbyid(m.roleid)) FROM pg_auth_members m WHERE m.member = r.oid)
+FROM pg_roles r ORDER BY r.oid LIMIT %d`
+
+const (
+	postgresRulesSource = `/* mooring */ SELECT CASE
+WHEN EXISTS (SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+	WHERE n.nspname = 'mooring' AND p.proname = 'client_rules') THEN 'mooring.client_rules()'
+WHEN has_table_privilege('pg_hba_file_rules', 'SELECT') THEN 'pg_hba_file_rules' END`
+	postgresRulesQuery = `/* mooring */ SELECT json_build_object('Type', type, 'Method', auth_method, 'Databases', database,
+'Users', user_name, 'Address', CASE WHEN netmask IS NULL THEN address ELSE address || '/' || netmask END)
+FROM %s WHERE type IS NOT NULL LIMIT %d`
+)
+
+// pg_stat_archiver misses a command that is killed or not found, so the waiting segments count too.
+const (
+	postgresArchiverQuery = `/* mooring */ SELECT current_setting('archive_mode') = 'always'
+OR current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery(), has_function_privilege('pg_ls_archive_statusdir()', 'EXECUTE'),
+extract(epoch FROM last_archived_time) * 1000, extract(epoch FROM last_failed_time) * 1000,
+NOT EXISTS (SELECT FROM pg_settings WHERE name = 'archive_library' AND setting <> '')
+AND (current_setting('archive_command') !~ '^[^#]*%[pf]' OR current_setting('archive_command') ~ '` + discardingCommand + `')
+FROM pg_stat_archiver`
+	// discardingCommand matches a command that names the segment but stores nothing. The server applies it, because the
+	// command can contain a secret.
+	discardingCommand = `^ *([^ ]*/)?(true|:|echo|printf|test|ls|rm|sleep)( [^;&|]*)?$|^ *(([^ ]*/)?true *([|][|]|#)|exit( 0)? *(;|#))` +
+		`|^ *([^ ]*/)?((cp|mv) [^;&|>]*|(cat|gzip) [^;&|]*> *)/dev/null *$`
+	postgresWaitingQuery = `/* mooring */ SELECT count(*), extract(epoch FROM now() - min(modification))::bigint
+FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'`
+)
+
+const postgresDatabasesQuery = `/* mooring */ SELECT d.datname,
+extract(epoch FROM coalesce(pg_stat_get_db_stat_reset_time(d.oid), pg_postmaster_start_time()))::bigint
+FROM pg_database d WHERE d.datallowconn AND NOT d.datistemplate ORDER BY d.oid LIMIT %d`
+
+// These select what belongs to users: not to PostgreSQL, an extension or Mooring.
+const (
+	postgresUserSchema  = `n.nspname !~ '^(pg_|information_schema$|mooring$)'`
+	postgresNoExtension = `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '%s'::regclass AND e.objid = %s.oid
+AND e.deptype = 'e' OFFSET 0)`
+)
+
+// postgresPage is the number of tables in a request. That takes about as long as a client's slowest lookups, so one that
+// has to wait for it is hardly delayed.
+const postgresPage = 10
+
+const (
+	// postgresSession also says whether the database has any table. Compiling would take longer than the queries.
+	postgresSession = `/* mooring */ SELECT count(set_config(name, value, false)), EXISTS (SELECT FROM pg_class WHERE oid >= 16384)
+FROM (VALUES ('jit', 'off'), ('lock_timeout', '100ms'), ('plan_cache_mode', 'force_generic_plan')) s (name, value)
+WHERE current_setting(name, true) IS NOT NULL`
+	postgresTablesPage = `/* mooring */ EXECUTE mooring_tables (%d, %t)`
+)
+
+// postgresTablesQuery is prepared, because planning it takes longer than a page.
+// It returns Tables in JSON. Measuring a table locks it and keeps it in the session's memory, so
+// that is done only for one that has changed much since the server's estimate. OFFSET 0 keeps subqueries on their indexes.
+var postgresTablesQuery = `/* mooring */ PREPARE mooring_tables (oid, bool) AS
+SELECT c.oid, json_build_object('Schema', c.nspname, 'Table', c.relname,
+'Partitioned', c.relkind = 'p', 'Partition', c.relispartition, 'Keyless', c.relkind <> 'm' AND NOT c.relispartition
+	AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary OFFSET 0),
+'Rows', CASE WHEN pg_stat_get_analyze_count(c.oid) + pg_stat_get_autoanalyze_count(c.oid) > 0 THEN pg_stat_get_live_tuples(c.oid)
+	ELSE greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid)) END,
+'Modified', pg_stat_get_mod_since_analyze(c.oid),
+'DataBytes', CASE WHEN $2 AND pg_stat_get_mod_since_analyze(c.oid) > greatest(1000, c.reltuples / 5)
+	THEN pg_total_relation_size(c.oid)
+	ELSE current_setting('block_size')::bigint * (c.relpages::bigint
+		+ coalesce((SELECT t.relpages FROM pg_class t WHERE t.oid = c.reltoastrelid), 0)
+		+ coalesce((SELECT sum((SELECT x.relpages FROM pg_class x WHERE x.oid = i.indexrelid))
+			FROM pg_index i WHERE i.indrelid = c.oid), 0)) END,
+'Indexes', (SELECT json_agg((SELECT json_build_object('Name', x.relname, 'Primary', i.indisprimary, 'Unique', i.indisunique,
+	'Invalid', NOT i.indisvalid, 'Ordered', x.relam = 403,
+	'Fixed', x.relispartition OR i.indisreplident OR i.indisexclusion
+		OR EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.conindid = x.oid OFFSET 0),
+	'Needed', EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'f' AND i.indkey[0] = ANY (k.conkey) OFFSET 0),
+	'Parts', (SELECT json_agg(concat_ws(' ', i.indkey[k], i.indclass[k], i.indcollation[k], i.indoption[k]) ORDER BY k)
+		FROM generate_series(0, i.indnkeyatts - 1) k),
+	'Variant', concat_ws(' ', x.relam, (i.indkey::int2[])[i.indnkeyatts:],
+		hashtextextended(regexp_replace(concat(i.indexprs, i.indpred), ':location -?\d+', '', 'g'), 0)),
+	'Scans', CASE WHEN x.relkind = 'i' THEN pg_stat_get_numscans(x.oid) ELSE -1 END)
+	FROM pg_class x WHERE x.oid = i.indexrelid)) FROM pg_index i WHERE i.indrelid = c.oid))
+FROM (SELECT c.*, n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+	WHERE c.oid > $1::oid AND c.relkind IN ('r', 'p', 'm') AND ` + postgresUserSchema + `
+	AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c") + ` ORDER BY c.oid LIMIT ` + strconv.Itoa(postgresPage) + `) c ORDER BY c.oid`
+
+// postgresObjectsQueries return the kind, schema, table, name and arguments.
+var postgresObjectsQueries = map[Feature]string{
+	ForeignKeys: `SELECT 'CONSTRAINT', n.nspname, c.relname, k.conname, '' FROM pg_constraint k JOIN pg_class c ON c.oid = k.conrelid
+JOIN pg_namespace n ON n.oid = c.relnamespace WHERE k.contype = 'f' AND k.conparentid = 0 AND ` +
+		fmt.Sprintf(postgresNoExtension, "pg_class", "c"),
+	Triggers: `SELECT 'TRIGGER', n.nspname, c.relname, t.tgname, '' FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid
+JOIN pg_namespace n ON n.oid = c.relnamespace WHERE NOT t.tgisinternal AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c"),
+	Procedures: `SELECT CASE p.prokind WHEN 'p' THEN 'PROCEDURE' ELSE 'FUNCTION' END, n.nspname, '', p.proname,
+oidvectortypes(p.proargtypes) FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+WHERE p.prokind IN ('p', 'f') AND p.prolang NOT IN (12, 13) AND ` + fmt.Sprintf(postgresNoExtension, "pg_proc", "p"),
+	Views: `SELECT CASE c.relkind WHEN 'v' THEN 'VIEW' ELSE 'MATERIALIZED VIEW' END, n.nspname, '', c.relname, '' FROM pg_class c
+JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('v', 'm') AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c"),
+}
+
+func postgresSettings(s *survey) error {
+	rows, err := s.table(4, postgresSettingsQuery, strings.Join(s.listedNames(), " "), strings.Join(s.moreNames(), " "))
+	for _, row := range rows {
+		if row[0] == "" {
+			s.Version = row[1]
+		} else {
+			s.addSetting(row[0], Setting{Value: row[1], Native: row[2], Restart: row[3] == "t"})
+		}
+	}
+	return err
+}
+
+func postgresSessions(s *survey) error {
+	rows, err := s.table(4, fmt.Sprintf(postgresSessionsQuery, maxSessions+1))
+	for _, row := range rows {
+		s.addSession(row[0], row[1], row[2], row[3] == "t")
+	}
+	return err
+}
+
+func surveyPostgres(s *survey) {
+	s.read(Settings, postgresOverrides)
+	s.read(Accounts, postgresAccounts)
+	s.read(Allowlist, postgresRules)
+	s.read(Archiving, postgresArchiver)
+	s.read(Tables, postgresDatabases)
+	if s.Settings["track_counts"].Value == "off" {
+		s.Gaps[IndexUse] = Gap{Reason: "the server counts nothing, because track_counts is off", Remedy: "set track_counts to on"}
+		s.Gaps[Modified] = s.Gaps[IndexUse]
+	}
+}
+
+func postgresOverrides(s *survey) error {
+	rows, err := s.table(4, fmt.Sprintf(postgresOverridesQuery, maxAccounts))
+	for _, row := range rows {
+		s.Overrides = append(s.Overrides, Override{row[0], row[1], row[2], row[3]})
+	}
+	return err
+}
+
+func postgresAccounts(s *survey) error {
+	rows, err := s.table(4, fmt.Sprintf(postgresAccountsQuery, maxAccounts+1))
+	for _, row := range rows {
+		a := Account{Name: row[0], CanLogin: row[1] == "t", Superuser: row[2] == "t"}
+		_ = json.Unmarshal([]byte(row[3]), &a.roles) // it is empty without roles
+		err = s.addAccount(a)
+	}
+	return err
+}
+
+func postgresRules(s *survey) error {
+	source, err := s.row(1, postgresRulesSource)
+	if err != nil {
+		return err
+	}
+	if source[0] != "mooring.client_rules()" && source[0] != "pg_hba_file_rules" {
+		return errDenied
+	}
+	rows, err := s.table(1, fmt.Sprintf(postgresRulesQuery, source[0], maxAccounts+1))
+	if len(rows) > maxAccounts {
+		rows, err = rows[:maxAccounts], tooMany(maxAccounts, "client rules")
+	}
+	for _, row := range rows {
+		var rule HostRule
+		if json.Unmarshal([]byte(row[0]), &rule) != nil {
+			return errMalformed
+		}
+		if network, ok := ParseNetwork(rule.Address); ok {
+			rule.Address = network.String()
+		}
+		s.Allowlist = append(s.Allowlist, rule)
+	}
+	return err
+}
+
+func postgresArchiver(s *survey) error {
+	row, err := s.row(5, postgresArchiverQuery)
+	if err != nil || row[0] != "t" {
+		return err
+	}
+	moment := func(milliseconds string) time.Time {
+		if n, err := strconv.ParseFloat(milliseconds, 64); err == nil {
+			return time.UnixMilli(int64(n))
+		}
+		return time.Time{}
+	}
+	s.Archiver = &Archiver{Succeeded: moment(row[2]), Failed: moment(row[3]), Discards: row[4] == "t"}
+	if row[1] != "t" {
+		return errDenied
+	}
+	if row, err = s.row(2, postgresWaitingQuery); err == nil {
+		s.Archiver.Waiting, s.Archiver.Oldest = countOf(row[0]), time.Duration(max(0, countOf(row[1])))*time.Second
+	}
+	return err
+}
+
+func postgresDatabases(s *survey) error {
+	rows, err := s.table(2, fmt.Sprintf(postgresDatabasesQuery, maxDatabases+1))
+	if len(rows) > maxDatabases {
+		rows, err = rows[:maxDatabases], tooMany(maxDatabases, "databases")
+	}
+	for _, row := range rows {
+		if since := timeOf(row[1]); since.After(s.CountedSince) {
+			s.CountedSince = since
+		}
+		s.disconnect()
+		s.database = row[0]
+		failure := s.connect()
+		if isDeclined(failure) || failure == errOutOfTime {
+			return failure
+		}
+		if failure != nil {
+			err = cutBy(
+				fmt.Sprintf("the probe's account cannot log in to every database (%v)", failure),
+				"grant CONNECT on each database, and allow the account for all of them in pg_hba.conf",
+			)
+			continue
+		}
+		if err := postgresTables(s); err != nil {
+			return err
+		}
+		if err := postgresObjects(s); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func postgresTables(s *survey) error {
+	session, err := s.row(2, postgresSession)
+	if err != nil || session[1] != "t" {
+		return err
+	}
+	if _, err := s.Ask(postgresTablesQuery); err != nil {
+		return err
+	}
+
+	for after := int64(0); ; {
+		rows, err := s.table(2, fmt.Sprintf(postgresTablesPage, after, true))
+		if f, ok := errors.AsType[*activeprobe.Failure](err); ok && f.Answered { // a table is locked
+			rows, err = s.table(2, fmt.Sprintf(postgresTablesPage, after, false))
+		}
+		for _, row := range rows {
+			t := &Table{Database: s.database}
+			if json.Unmarshal([]byte(row[1]), t) != nil {
+				return errMalformed
+			}
+			if err := s.addTable(t); err != nil {
+				return err
+			}
+			after = countOf(row[0])
+		}
+		if len(rows) < postgresPage {
+			return err
+		}
+	}
+}
+
+func postgresObjects(s *survey) error {
+	for _, feature := range s.Features {
+		query := postgresObjectsQueries[feature]
+		if query == "" {
+			continue
+		}
+		rows, err := s.table(5, fmt.Sprintf("/* mooring */ %s AND %s LIMIT %d", query, postgresUserSchema, maxObjects))
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			s.addObject(Object{feature, row[0], s.database, row[1], row[2], row[3], row[4]})
+		}
+	}
+	return nil
+}

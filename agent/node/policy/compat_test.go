@@ -1,0 +1,95 @@
+package policy
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/node/discovery"
+	"github.com/mooring-dev/mooring/agent/node/host"
+	"github.com/mooring-dev/mooring/agent/node/pool"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
+)
+
+func TestCompatPolicyFiles(t *testing.T) {
+	contract.Fixture(t, "policy.json", func(t *testing.T, dir string) {
+		p := contract.Filled[document]()
+		p.Digest, p.LeftOut = "f65b95e0", nil
+		p.Lines.Class, p.Lines.CPU, p.Lines.Memory = pool.Classes()[0].Name, []float64{0.5, 0.6, 0.7}, []float64{0.6, 0.7, 0.8}
+		d := &p.Declared[0]
+		d.Namespace, d.Pod, d.Container, d.Policy, d.Engine = "db", "orders-0", "postgres", "db/orders", "postgresql"
+		d.Role, d.NUMA, d.Cores = "primary", "single-node", coresValues[len(coresValues)-1]
+		d.Probe.Secret, d.Probe.SocketUser, d.Probe.Read, d.Probe.WritePeriod = "orders-probe", "", time.Minute, time.Hour
+		d.Probe.Write, d.Probe.TLS, d.Statements.Audit = state.WriteReplicated, state.TLSVerifyCA, state.AuditAll
+		d.Statements.Tags = state.TagPolicy{Keys: "route", LeadingComment: "{system}|{code}"}
+		d.Statements.AuditRules = state.NewAuditRules(state.AuditRule{Name: "cards", Tables: []string{"billing.cards"}, Access: state.AuditRead})
+		d.Inspection = `{"expected_version":"16"}`
+		d.Limits = state.IOLimits{ReadIOPS: 100, WriteIOPS: 200, ReadBandwidth: 3e6, WriteBandwidth: 4e6, Egress: 5e6}
+		p.Isolation.Protect = []string{state.ProtectCPU, state.ProtectMemory, state.ProtectDisk}
+		p.Isolation.DiskIOPS, p.Isolation.DiskBandwidth = 3000, 125e6
+		p.Isolation.Grades = map[string]state.Grade{d.PodUID: state.GradeCore}
+		gateway := *d
+		gateway.Pod, gateway.PodUID, gateway.Engine, gateway.Probe = "router-0", "uid-2", state.MySQLGateway, state.ProbeSpec{}
+		d.Gateway = state.GatewayProcess{}
+		local := *d
+		local.Pod, local.PodUID = "orders-1", "uid-1"
+		local.Probe.Secret, local.Probe.SocketUser, local.Probe.TLS = "", "postgres", state.TLSDisable
+		p.Declared = append(p.Declared, local, gateway, state.Declared{Pod: "invalid"})
+		p.dropInvalid()
+		require.NoError(t, p.write((&Store{host: host.New(host.Config{StateDir: dir})}).policyPath()))
+	}, func(t *testing.T, dir string) {
+		p := compatPolicy(t, dir)
+		want := 2
+		if len(p.Gateways) > 0 { // the first fixture has none
+			want++
+		}
+		require.Len(t, p.Declared, want)
+		require.Len(t, p.LeftOut, 1)
+		require.Equal(t, time.Hour, p.Declared[0].Probe.WritePeriod)
+		require.Equal(t, "postgres", p.Declared[1].Probe.SocketUser)
+		require.Equal(t, []float64{0.5, 0.6, 0.7}, p.Lines.CPU)
+	})
+
+	contract.Fixture(t, "seen.json", func(t *testing.T, dir string) {
+		seen := contract.Filled[discovery.Seen]()
+		seen.Container = "postgres"
+		require.NoError(t, new(locationsFile).save((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath(), map[string]discovery.Seen{"uid-0": *seen}))
+	}, func(t *testing.T, dir string) {
+		require.Equal(t, "postgres", compatSeen(t, dir)["uid-0"].Container)
+	})
+}
+
+func compatPolicy(t *testing.T, dir string) *document {
+	var stored struct{ Policy json.RawMessage }
+	require.NoError(t, json.Unmarshal(contract.Read(t, dir, "policy.json"), &stored))
+	p, err := readPolicy((&Store{host: host.New(host.Config{StateDir: dir})}).policyPath())
+	require.NoError(t, err)
+	contract.Whole(t, stored.Policy, p)
+	return p
+}
+
+func compatSeen(t *testing.T, dir string) map[string]discovery.Seen {
+	seen, err := new(locationsFile).read((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath())
+	require.NoError(t, err)
+	contract.Whole(t, contract.Read(t, dir, "seen.json"), savedLocations{Version: 1, Seen: seen})
+	return seen
+}
+
+func TestCompatPolicyOfARealNode(t *testing.T) {
+	const podUID = "158a5e7e-2078-486b-8061-4eb26363b0d3"
+	dir := contract.Copy(t, "../../daemon/testdata/release-v0.3.0/cluster")
+	declared := compatPolicy(t, dir).Declared[0]
+	require.Equal(t, podUID, declared.PodUID)
+	require.Equal(t, 100*time.Millisecond, declared.Statements.Slow)
+	require.Equal(t, "postgres", compatSeen(t, dir)[podUID].Container)
+
+	dir = contract.Copy(t, "../../daemon/testdata/release-v0.8.0/cluster")
+	p := compatPolicy(t, dir)
+	require.Len(t, p.Declared, 3)
+	require.Empty(t, p.LeftOut)
+	require.Equal(t, "cards", p.Declared[0].Statements.AuditRules.List()[0].Name)
+	require.Len(t, compatSeen(t, dir), 3)
+}

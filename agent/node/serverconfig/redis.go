@@ -1,0 +1,131 @@
+package serverconfig
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mooring-dev/mooring/agent/database/servercache"
+)
+
+var (
+	redisUnits = map[string]int64{"": 1, "b": 1, "k": 1e3, "kb": 1 << 10, "m": 1e6, "mb": 1 << 20, "g": 1e9, "gb": 1 << 30}
+
+	errHiddenArguments = errors.New("the command of its container does not show all its arguments")
+)
+
+func (s *server) maxMemoryBytes() (int64, error) {
+	settings, err := s.redisSettings()
+	if err != nil {
+		return 0, err
+	}
+	value, set := settings["maxmemory"]
+	if !set { // operators set it with CONFIG SET
+		return 0, errors.New("its arguments and files do not set maxmemory")
+	}
+	size, err := parseBytes("maxmemory", value, redisUnits)
+	if err == nil && size == 0 {
+		return 0, servercache.ErrUnlimited
+	}
+	return size, err
+}
+
+// redisSettings returns the first value of each directive with which Redis or Valkey starts.
+func (s *server) redisSettings() (map[string]string, error) {
+	args, err := s.redisArguments()
+	if err != nil {
+		return nil, err
+	}
+
+	var directives [][]string
+	for _, arg := range args {
+		text, isOption := strings.CutPrefix(arg, "--")
+		last := len(directives) - 1
+		switch {
+		case isOption:
+			directives = append(directives, strings.Fields(text))
+		case strings.ContainsAny(arg, "$`") && (last < 0 || len(directives[last]) != 1):
+			return nil, errHiddenArguments // a variable that is not a value can contain more options
+		case last < 0:
+			directives = append(directives, []string{"include", arg})
+		default:
+			directives[last] = append(directives[last], arg)
+		}
+	}
+
+	settings := map[string]string{}
+	for _, words := range directives {
+		if err := s.addDirective(settings, words); err != nil {
+			return nil, err
+		}
+	}
+	return settings, nil
+}
+
+func (s *server) addDirective(settings map[string]string, words []string) error {
+	if len(words) < 2 {
+		return nil
+	}
+	name := strings.ToLower(words[0])
+	if name != "include" {
+		settings[name] = unquote(words[1])
+		return nil
+	}
+
+	data, err := s.readFile(unquote(words[1]))
+	if err != nil {
+		return err
+	}
+	for line := range strings.Lines(string(data)) {
+		if err := s.addDirective(settings, strings.Fields(line)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// redisArguments prefers the server's own command line, which Redis replaces with a title by default.
+func (s *server) redisArguments() ([]string, error) {
+	if args, _ := s.arguments(); len(args) > 0 {
+		return args, nil
+	}
+	if s.Pods == nil {
+		return nil, errors.New("it has replaced its command line with a title")
+	}
+	for _, pod := range s.Pods() {
+		if pod.UID == s.PodUID && pod.Command != nil {
+			return redisArgumentsIn(pod.Command(s.Container))
+		}
+	}
+	return nil, errHiddenArguments
+}
+
+func isRedisProgram(word string) bool {
+	return slices.Contains([]string{"redis-server", "valkey-server"}, path.Base(word))
+}
+
+// redisArgumentsIn finds the server's arguments in the command of a container. That can also be a shell script with one
+// call of the server, or only the arguments for the entry point of the image.
+func redisArgumentsIn(command []string) ([]string, error) {
+	isProgram := func(word string) bool { return isRedisProgram(word) && !strings.ContainsAny(word, " \n") }
+	if i := slices.IndexFunc(command, isProgram); i >= 0 {
+		return command[i+1:], nil
+	}
+	if len(command) > 0 && (strings.HasPrefix(command[0], "--") || path.Ext(command[0]) == ".conf") {
+		return command, nil
+	}
+
+	var calls [][]string
+	script := strings.ReplaceAll(strings.Join(command, " "), "\\\n", " ")
+	for _, statement := range strings.FieldsFunc(script, func(r rune) bool { return strings.ContainsRune("\n;&|", r) }) {
+		words := strings.Fields(statement)
+		if i := slices.IndexFunc(words, isRedisProgram); i >= 0 {
+			calls = append(calls, words[i+1:])
+		}
+	}
+	if len(calls) != 1 {
+		return nil, errHiddenArguments
+	}
+	return calls[0], nil
+}

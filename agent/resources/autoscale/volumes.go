@@ -1,0 +1,109 @@
+package autoscale
+
+import (
+	"cmp"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/resources/sizing"
+)
+
+// dataDirectory is the name of the directory whose volume is expanded.
+const dataDirectory = "data"
+
+// Volumes forecasts the free space of all directories of declared instances, whether or not they autoscale. The zero
+// value is ready for concurrent use.
+type Volumes struct {
+	mu sync.Mutex
+	// known is by instance and directory. It outlasts a survey that is late or incomplete.
+	known map[string]map[string]*volume
+}
+
+type volume struct {
+	forecast sizing.Forecast
+	// surveyed is the time of the last survey that was used or skipped.
+	surveyed time.Time
+	result   *agentpb.Volume
+	demand   state.Demand
+	fullAt   time.Time
+}
+
+// Add records the surveys of a snapshot, and completes what Monitor has reported. It skips surveys during a fault,
+// which may be filling the disk.
+func (v *Volumes) Add(next *state.Snapshot) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	before := v.known
+	v.known = map[string]map[string]*volume{}
+	for i := range next.Instances {
+		in := &next.Instances[i]
+		survey := surveyOf(in)
+		if in.Declared == nil {
+			continue
+		}
+		if v.known[in.ID] = before[in.ID]; v.known[in.ID] == nil {
+			v.known[in.ID] = map[string]*volume{}
+		}
+		for _, d := range survey.Directories {
+			t := cmp.Or(v.known[in.ID][d.Name], &volume{})
+			v.known[in.ID][d.Name] = t
+			switch {
+			case next.Time.Sub(survey.Time) > maxAge, d.SizeBytes <= 0:
+				t.result = nil
+			case in.Interval.Disturbance&state.DisturbedByFault != 0:
+				t.surveyed = next.Time
+			case survey.Time.After(t.surveyed):
+				t.add(survey.Time, d)
+			}
+		}
+		if in.Autoscale != nil {
+			v.known[in.ID][dataDirectory].report(in.Autoscale, next.Time)
+		}
+	}
+}
+
+// report sets the wanted size of the data volume. t may be nil.
+func (t *volume) report(a *state.Autoscale, now time.Time) {
+	switch {
+	case a.CPU.Reason == state.DemandExperiment:
+		a.Volume = a.CPU
+	case t == nil || t.result == nil || now.Sub(t.surveyed) > maxAge:
+		a.Volume = state.Demand{Reason: state.DemandNotMeasured, Evidence: "the agent has no current measurements of the data directory"}
+	default:
+		a.Volume, a.VolumeBytes, a.VolumeFullAt = t.demand, t.result.SizeBytes, t.fullAt
+	}
+}
+
+func (t *volume) add(at time.Time, d state.Directory) {
+	t.demand, t.fullAt = t.forecast.Add(at, d)
+	t.surveyed, t.result = at, &agentpb.Volume{
+		Directory: d.Name, SizeBytes: d.SizeBytes, AvailableBytes: d.AvailableBytes,
+		Observed: durationpb.New(at.Sub(t.forecast.Start())),
+	}
+	if !t.fullAt.IsZero() {
+		t.result.FullIn = durationpb.New(t.fullAt.Sub(at))
+	}
+}
+
+// Of returns the forecasts of an instance. Callers must not modify them.
+func (v *Volumes) Of(in *state.InstanceStatus) (all []*agentpb.Volume) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, d := range surveyOf(in).Directories {
+		if t := v.known[in.ID][d.Name]; t != nil && t.result != nil {
+			all = append(all, t.result)
+		}
+	}
+	return all
+}
+
+func surveyOf(in *state.InstanceStatus) state.Survey {
+	if in.Usage == nil || in.Usage.Survey == nil {
+		return state.Survey{}
+	}
+	return *in.Usage.Survey
+}

@@ -1,0 +1,232 @@
+package monitor
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
+	"github.com/mooring-dev/mooring/agent/statements/activity"
+	"github.com/mooring-dev/mooring/agent/statements/digest"
+	"github.com/mooring-dev/mooring/agent/statements/record"
+	"github.com/mooring-dev/mooring/bpf/probe"
+)
+
+// ruleBook applies the audit rules of a node's instances. The zero value is ready, and safe for concurrent use.
+type ruleBook struct {
+	mu        sync.Mutex
+	instances map[string]*instanceRules
+	// partitions has an entry for each PostgreSQL instance, even without rules, because those can come later.
+	partitions map[string]partitionList
+	// unsaved has the instances whose table names are hidden, and which no rule needs.
+	unsaved map[string]bool
+}
+
+type instanceRules struct {
+	// encoded has the rules of the policy. rules and widened also have the partitions and parents of their tables.
+	encoded, widened state.AuditRules
+	rules            []state.AuditRule
+	// matches follows rules.
+	matches []state.RuleMatches
+	events  []state.AccessEvent
+	// audit has the classes that the probe reports regardless of the rules.
+	audit state.Audit
+}
+
+// rulesOf returns the rules that are in effect.
+func rulesOf(p state.StatementsPolicy) state.AuditRules {
+	if p.DigestsOff {
+		return ""
+	}
+	return p.AuditRules
+}
+
+// audits reports whether a policy asks for records that must be complete.
+func audits(p state.StatementsPolicy) bool { return p.Audit != 0 || rulesOf(p) != "" }
+
+// watch sets the instances, and replaces their rules with those that the digest table has to apply.
+func (b *ruleBook) watch(servers []digest.Server) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	next := map[string]*instanceRules{}
+	partitions := map[string]partitionList{}
+	b.unsaved = map[string]bool{}
+	for i, s := range servers {
+		d, _ := s.Lexer.(dialect)
+		partitioned := sqltext.Dialect(d).Engine() == sqltext.PostgreSQL
+		if partitioned {
+			partitions[s.ID] = b.partitions[s.ID]
+			b.unsaved[s.ID] = (s.NoText || s.Off) && s.Rules == ""
+		}
+		if s.Rules == "" {
+			continue
+		}
+		x := b.instances[s.ID]
+		if x == nil {
+			x = &instanceRules{}
+		}
+		if x.encoded != s.Rules {
+			x.setRules(s.Rules)
+			if partitioned {
+				x.setWidened(partitions[s.ID].widen(x.rules))
+			}
+		}
+		servers[i].Rules = x.widened
+		x.audit, next[s.ID] = s.Audit&^state.AuditSession, x
+	}
+	b.instances = next
+	b.partitions = partitions
+}
+
+// addPartitions returns the rules of an instance if the partitions have changed them, and whether it has kept all.
+func (b *ruleBook) addPartitions(id string, found []sqltext.Partition) (changed state.AuditRules, complete bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	before, partitioned := b.partitions[id]
+	if !partitioned {
+		return "", true
+	}
+	list, complete := before.add(found)
+	b.partitions[id] = list
+
+	x := b.instances[id]
+	if x == nil || len(list) == len(before) {
+		return "", complete
+	}
+	x.setWidened(list.widen(x.encoded.List()))
+	return x.widened, complete
+}
+
+// knownPartitions returns the partitions that may be saved, of all instances that have any.
+func (b *ruleBook) knownPartitions() map[string]partitionList {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	known := maps.Clone(b.partitions)
+	maps.DeleteFunc(known, func(id string, l partitionList) bool { return len(l) == 0 || b.unsaved[id] })
+	return known
+}
+
+// applies reports whether an instance has rules.
+func (b *ruleBook) applies(id string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.instances[id] != nil
+}
+
+func (x *instanceRules) setWidened(rules []state.AuditRule) {
+	x.rules = rules
+	x.widened = state.NewAuditRules(rules...)
+}
+
+func (x *instanceRules) setRules(encoded state.AuditRules) {
+	before := x.matches
+	x.encoded, x.rules, x.matches = encoded, encoded.List(), nil
+	x.widened = encoded
+	for _, rule := range x.rules {
+		m := state.RuleMatches{Rule: rule.Name}
+		if i := slices.IndexFunc(before, func(m state.RuleMatches) bool { return m.Rule == rule.Name }); i >= 0 {
+			m = before[i]
+		}
+		x.matches = append(x.matches, m)
+	}
+}
+
+// ruleMatch is what the rules say about a statement.
+type ruleMatch struct {
+	rules []string
+	// byClass is true if the audit classes alone can be why the probe has reported it.
+	byClass bool
+	// unchecked is true if it may match a further rule, with a table that was not read.
+	unchecked bool
+}
+
+// match calls who only for a statement that can have a table of a rule.
+func (b *ruleBook) match(r *probe.Record, known digest.Known, who func() (s state.Session, role string)) (m ruleMatch) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	x := b.instances[r.ID]
+	if x == nil {
+		return ruleMatch{byClass: true}
+	}
+	m.byClass = x.audit != 0
+	for i := range x.rules {
+		rule := &x.rules[i]
+		named := digest.NamesTable(rule, known.Tables)
+		if !named && !known.Tables.Incomplete() || r.Operation == "prepare" {
+			continue
+		}
+		m.byClass = hasClass(x.audit, r.Operation, known.Holds)
+		s, role := who()
+		covered, certain := coversUser(rule, s.User, role)
+		if !covered || !named {
+			m.unchecked = m.unchecked || covered
+			continue
+		}
+		calls := uint64(max(1, r.Calls))
+		if m.rules = append(m.rules, rule.Name); !rule.Alert || !certain {
+			x.matches[i].Quiet += calls
+			continue
+		}
+		s.Digest, s.Text, s.Client = known.Digest, known.Text, activity.HostOf(s.Client)
+		if r.Error {
+			s.State = "failed"
+		}
+		x.matches[i].Alerting += calls
+		x.events = state.AddAccess(x.events, state.AccessEvent{
+			Kind: state.AccessRule, Rule: rule.Name, Session: s, First: r.Ended, Last: r.Ended, Count: calls,
+		})
+	}
+	return m
+}
+
+// coversUser reports whether a rule applies to a session. If its user is unknown, it may.
+func coversUser(rule *state.AuditRule, user, role string) (covered, certain bool) {
+	everyone := len(rule.Users) == 0
+	switch {
+	case user == "":
+		return true, everyone && len(rule.ExceptUsers) == 0
+	case slices.Contains(rule.ExceptUsers, user):
+		return false, true
+	case everyone, slices.Contains(rule.Users, user), slices.Contains(rule.Users, role):
+		return true, true
+	}
+	return role == record.UnknownRole, false
+}
+
+// hasClass reports whether an audit covers a statement. Only SQL has classes of its own.
+func hasClass(audit state.Audit, operation string, holds state.Audit) bool {
+	switch operation {
+	case "read", "fetch":
+		holds |= state.AuditRead
+	case "insert", "update", "delete", "write":
+		holds |= state.AuditWrite
+	case "ddl", "admin":
+		holds |= state.AuditDDL
+	}
+	return audit != 0 && (audit&holds != 0 || (audit|holds)&state.AuditAll != 0)
+}
+
+// take returns the alerting matches of an instance since the last call, and its totals.
+func (b *ruleBook) take(id string) (events []state.AccessEvent, totals []state.RuleMatches) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if x := b.instances[id]; x != nil {
+		events, totals, x.events = x.events, slices.Clone(x.matches), nil
+	}
+	return events, totals
+}
+
+// matchRules returns the rules that a statement matches, and ruleMatch.byClass.
+func (re *Records) matchRules(r *probe.Record, known digest.Known) (record.Names, bool) {
+	m := re.rules.match(r, known, func() (state.Session, string) {
+		return re.identity(r.ID, r.Connection, r.Client), re.recorder.Settings(r.ID, r.Connection, r.Client).Role
+	})
+	if m.unchecked {
+		re.recorder.Missed(record.Gap{ID: r.ID, Reason: record.GapCut, Since: r.Ended, Until: r.Ended}, uint64(max(1, r.Calls)))
+	}
+	return record.Names(strings.Join(m.rules, "\n")), m.byClass
+}

@@ -1,0 +1,54 @@
+package record
+
+import (
+	"net/netip"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
+
+// Identity returns the user, database, application and client of a connection, as far as they are known.
+func (r *Recorder) Identity(id string, number uint64, client netip.AddrPort) state.Session {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rec := r.attributed(id, number, client)
+	return state.Session{User: rec.User, Database: rec.Database, Application: rec.Application, Client: rec.Client}
+}
+
+// ApplicationAt returns the application of a user's connection from a client address. It returns "" if that is unknown
+// or ambiguous. Unlike Identity, it searches all sessions of the node.
+func (r *Recorder) ApplicationAt(id, user string, client netip.AddrPort) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var found []session
+	for c, who := range r.sessions {
+		// A server that uses the PROXY protocol reports the source.
+		if c.id == id && (who.client == client || who.source != nil && *who.source == client) {
+			found = append(found, who.unpack())
+		}
+	}
+	if who, ok := r.inherited[peer{id, client}]; ok {
+		found = append(found, who.unpack())
+	}
+	if len(found) != 1 || found[0].user != user {
+		return ""
+	}
+	return found[0].Application
+}
+
+// LongTransaction records a transaction that is still open, with its current or last statement.
+func (r *Recorder) LongTransaction(id string, number uint64, client netip.AddrPort, s state.Session) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rec := r.attributed(id, number, client)
+	rec.Time, rec.Kind, rec.DurationSeconds = r.now(), KindTransaction, s.TransactionAge.Seconds()
+	rec.Digest, rec.Statement = s.Digest, s.Text
+	r.keep(id, &rec)
+	r.emit(id, rec, false)
+}
+
+func (r *Recorder) attributed(id string, number uint64, client netip.AddrPort) (rec Record) {
+	who := r.sessionOf(connection{id, number}, client)
+	who.client = client
+	who.attribute(&rec)
+	return rec
+}

@@ -1,0 +1,158 @@
+// Package sample keeps the text of one call of each digest, for the instances whose statements may be planned.
+//
+// A sample has literals. It stays in memory, and may be sent only to the server that it came from.
+package sample
+
+import (
+	"bytes"
+	"encoding/binary"
+	"maps"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
+)
+
+const (
+	// maxBytes limits the samples of an instance, and entryBytes is the cost of one without its text.
+	maxBytes, entryBytes = 1 << 20, 256
+	// idleAfter is how long a sample that is not used keeps its place in a full store.
+	idleAfter = 15 * time.Minute
+)
+
+// Sample is one call of a statement.
+type Sample struct {
+	// Text is empty if it was incomplete, or if a plan does not depend on it.
+	Text string
+	// Types has the OIDs that a PostgreSQL client has declared for the parameters.
+	Types []uint32
+	// Database and User are "" if they are unknown.
+	Database, User string
+	// Own is true for a statement of the agent.
+	Own  bool
+	Time time.Time
+	used time.Time
+}
+
+// Store is safe for concurrent use. The zero value keeps nothing.
+type Store struct {
+	mu        sync.Mutex
+	instances map[string]*samples
+}
+
+type samples struct {
+	byDigest map[string]Sample
+	bytes    int
+	swept    time.Time
+}
+
+// Watch sets the instances that have samples, and forgets those of all others.
+func (s *Store) Watch(ids []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next := map[string]*samples{}
+	for _, id := range ids {
+		if next[id] = s.instances[id]; next[id] == nil {
+			next[id] = &samples{byDigest: map[string]Sample{}}
+		}
+	}
+	s.instances = next
+}
+
+// Enabled reports whether an instance's statements may be planned.
+func (s *Store) Enabled(id string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.instances[id] != nil
+}
+
+// Add calls read unless the digest has a sample with a text. Keeping the first one keeps values from changing the plan.
+// read parses a client's text, so it runs without the lock, which the tick needs.
+func (s *Store) Add(id, digest string, now time.Time, read func() Sample) {
+	all := s.reserve(id, digest, now)
+	if all == nil {
+		return
+	}
+	x := read()
+	x.Time, x.used = now, now
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all.put(digest, x)
+}
+
+// reserve returns nil unless a sample is wanted. It stores an empty one, so that a text on which the parser fails is not
+// read again at once.
+func (s *Store) reserve(id, digest string, now time.Time) *samples {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := s.instances[id]
+	if all == nil {
+		return nil
+	}
+	old, known := all.byDigest[digest]
+	if known && (old.Text != "" || now.Sub(old.Time) < time.Minute) || !known && !all.hasRoom(now) {
+		return nil
+	}
+	old.Time, old.used = now, now
+	all.put(digest, old)
+	return all
+}
+
+func (all *samples) put(digest string, x Sample) {
+	if old, known := all.byDigest[digest]; known {
+		all.bytes -= entryBytes + len(old.Text)
+	}
+	all.byDigest[digest] = x
+	all.bytes += entryBytes + len(x.Text)
+}
+
+func (all *samples) hasRoom(now time.Time) bool {
+	if all.bytes >= maxBytes && now.Sub(all.swept) > time.Minute {
+		all.swept = now
+		maps.DeleteFunc(all.byDigest, func(_ string, x Sample) bool {
+			idle := now.Sub(x.used) > idleAfter
+			if idle {
+				all.bytes -= entryBytes + len(x.Text)
+			}
+			return idle
+		})
+	}
+	return all.bytes < maxBytes
+}
+
+// Get returns the zero Sample if there is none.
+func (s *Store) Get(id, digest string, now time.Time) (x Sample) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if all := s.instances[id]; all != nil {
+		if x = all.byDigest[digest]; !x.Time.IsZero() {
+			x.used = now
+			all.byDigest[digest] = x
+		}
+	}
+	return x
+}
+
+// Of reads the text of a request. That of PostgreSQL can continue with the rest of a Parse message.
+func Of(d sqltext.Dialect, text []byte, truncated bool) (x Sample) {
+	if d.Engine() == sqltext.PostgreSQL {
+		var rest []byte
+		text, rest, _ = bytes.Cut(text, []byte{0})
+		const countBytes, oidBytes = 2, 4
+		for rest = rest[min(len(rest), countBytes):]; len(rest) >= oidBytes; rest = rest[oidBytes:] {
+			x.Types = append(x.Types, binary.BigEndian.Uint32(rest))
+		}
+	}
+	x.Own = bytes.HasPrefix(bytes.TrimPrefix(text, []byte("SHOW ")), []byte("/* mooring */"))
+	if x.Own || truncated || !utf8.Valid(text) {
+		return x
+	}
+	// Passwords are in statements without a plan, and the values of an INSERT do not affect one.
+	if parsed, err := sqlshape.Parse(d, string(text)); err == nil && len(parsed.Query.List) > 0 && !sqltext.Sensitive(d, text) {
+		x.Text = string(text)
+	}
+	return x
+}

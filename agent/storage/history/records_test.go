@@ -1,0 +1,62 @@
+package history
+
+import (
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/statements/record"
+	"github.com/mooring-dev/mooring/agent/storage/recordstore"
+)
+
+func archiveWithRecords(t *testing.T) *Archive {
+	return New(Config{
+		StateDir: t.TempDir(), MaxBytes: 64 << 20, RecordsBytes: 64 << 20, Book: trend.NewBook(), Log: slog.New(slog.DiscardHandler),
+	})
+}
+
+func TestARareRecordDoesNotWaitForTheNextRound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := archiveWithRecords(t)
+		go newWriter(a).awaitRound(t.Context(), nil)
+		filesAfter := func(r record.Record) int {
+			r.Time = time.Now()
+			a.records.Keep("a", r)
+			synctest.Wait()
+			files, err := filepath.Glob(a.cfg.recordsDir() + "/*/*")
+			require.NoError(t, err)
+			return len(files)
+		}
+
+		require.Zero(t, filesAfter(record.Record{Kind: record.KindSlow}))
+		require.Equal(t, 2, filesAfter(record.Record{Kind: record.KindDDL, Class: record.KindDDL, Drops: true}))
+		require.Equal(t, 2, filesAfter(record.Record{Kind: record.KindPrivilege, Class: record.KindPrivilege}), "flushes are limited")
+		time.Sleep(urgentPause)
+		synctest.Wait()
+		require.Equal(t, 3, filesAfter(record.Record{Kind: record.KindSlow}))
+	})
+}
+
+func TestASearchBlamesTheDiskOnlyIfThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := archiveWithRecords(t)
+		a.records.Keep("a", record.Record{Time: time.Now(), Kind: record.KindSlow})
+		reasonWithReadersBusyFor := func(d time.Duration) string {
+			for range maxReaders {
+				a.readers <- struct{}{}
+				time.AfterFunc(d, func() { <-a.readers })
+			}
+			q := recordstore.Query{Key: "a", Since: time.Now().Add(-time.Hour), Until: time.Now().Add(time.Hour)}
+			return a.SearchRecords(t.Context(), q).Gaps[0].Reason
+		}
+
+		require.Equal(t, agentpb.GapUnsearched, reasonWithReadersBusyFor(readTimeout-time.Second))
+		require.Equal(t, agentpb.GapUnreadable, reasonWithReadersBusyFor(time.Hour))
+	})
+}

@@ -1,0 +1,82 @@
+package recordstore
+
+import (
+	"bytes"
+	"encoding/hex"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/statements/record"
+)
+
+// filter is an agentpb.RecordFilter that has passed agentpb.CheckSearch.
+type filter struct {
+	*agentpb.RecordFilter
+	minDuration int64
+	network     netip.Prefix
+	port        uint16
+	trace       []byte
+}
+
+func newFilter(f *agentpb.RecordFilter) filter {
+	network, port, _ := agentpb.ParseClient(f.GetClient())
+	trace, _ := hex.DecodeString(f.GetTraceId())
+	return filter{f, f.GetMinDuration().AsDuration().Microseconds(), network, port, trace}
+}
+
+// matchesStatement returns the reason if it cannot tell, because the statement's tables are missing.
+func (f *filter) matchesStatement(s *statement, r *reader) (passes bool, lost string) {
+	isKind := func(kind string) bool { return kind == s.kind || kind == s.class || kind == kindDrop && s.drops }
+	switch rule := f.GetRule(); {
+	case len(f.GetKinds()) > 0 && !slices.ContainsFunc(f.GetKinds(), isKind),
+		!strings.HasPrefix(s.digest, f.GetDigest()),
+		f.GetCode() != "" && !strings.EqualFold(s.code, f.GetCode()),
+		rule == agentpb.AnyRule && s.rules == "",
+		rule != "" && rule != agentpb.AnyRule && !slices.Contains(s.rules.List(), rule):
+		return false, ""
+	}
+	for name, value := range f.GetTags() {
+		if s.tags.Get(name) != value {
+			return false, ""
+		}
+	}
+	if f.GetTable() == "" {
+		return true, ""
+	}
+
+	t, lost := r.textOf(s)
+	for u := range t.tables.All() {
+		if u.Matches(f.GetTable()) {
+			return true, ""
+		}
+	}
+
+	// A change that was stored while its text was hidden may concern any table.
+	if s.text == 0 && !r.noText && (s.drops || s.class == record.KindDDL) {
+		return false, agentpb.GapTextless
+	}
+
+	return false, lost
+}
+
+func (f *filter) matchesSession(s *session) bool {
+	if user := f.GetUser(); user != "" && s.user != user && (s.role != user || user == record.UnknownRole) {
+		return false
+	}
+	address, _ := netip.ParseAddr(hostOf(s)) // an invalid one is in no network
+	return !f.network.IsValid() || f.network.Contains(address)
+}
+
+func hostOf(s *session) string { return strings.Trim(s.client, "[]") }
+
+func (f *filter) matchesRecord(h head) bool {
+	if h.duration < f.minDuration {
+		return false
+	}
+	if len(f.trace) == 0 && f.port == 0 {
+		return true
+	}
+	return bytes.HasPrefix(h.rest.bytes(), f.trace) && (f.port == 0 || h.rest.number() == uint64(f.port))
+}

@@ -1,0 +1,281 @@
+package recordstore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/statements/record"
+)
+
+const (
+	// maxFileBytes limits what is read of a file, and maxNumber the definitions of one type. No writer reaches either.
+	maxFileBytes = 32 << 20
+	maxNumber    = 2 * maxDefinitions
+)
+
+// definitions has those of one type in a segment, by their numbers.
+type definitions[T any] struct {
+	// all has nil for a definition that was in a damaged frame.
+	all []*T
+	// adrift is true while the number of the next definition is unknown.
+	adrift bool
+}
+
+func (d *definitions[T]) reset() {
+	clear(d.all)
+	*d = definitions[T]{all: d.all[:0]}
+}
+
+func (d *definitions[T]) add(decode func() T) {
+	if !d.adrift && len(d.all) < maxNumber {
+		d.all = append(d.all, new(decode()))
+	}
+}
+
+// seek sets the number of the next definition.
+func (d *definitions[T]) seek(number uint16) {
+	d.adrift = int(number) < len(d.all) || number > maxNumber
+	for !d.adrift && len(d.all) < int(number) {
+		d.all = append(d.all, nil)
+	}
+}
+
+// at returns nil for a definition that is lost.
+func (d *definitions[T]) at(number uint64) *T {
+	if number >= uint64(len(d.all)) {
+		return nil
+	}
+	return d.all[number]
+}
+
+// reader decodes one segment at a time, and reuses its memory for the next.
+type reader struct {
+	noText bool
+	// miss receives the periods in which a segment lacks records.
+	miss func(Gap)
+	// err is the first error of the file system.
+	err error
+
+	view       view
+	statements definitions[statement]
+	sessions   definitions[session]
+	// damagedSince is where the damage starts that no record has followed yet, or zero.
+	damagedSince time.Time
+	// lastEnd is the time of the latest record that was read, in microseconds.
+	lastEnd int64
+
+	texts definitions[decoder]
+	// textsLost is the reason for a text that is missing. It is empty until one is needed.
+	textsLost        string
+	records, strings bytes.Buffer
+}
+
+// each calls visit for the records of a segment in their order. They are valid until the next call. It returns false
+// if ctx has ended first.
+func (r *reader) each(ctx context.Context, v view, visit func(head)) bool {
+	r.view = v
+	r.statements.reset()
+	r.sessions.reset()
+	r.textsLost = ""
+	r.damagedSince = time.Time{}
+	r.lastEnd = v.start
+
+	path := v.path(v.dir)
+	file, err := v.records.read(path, &r.records)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && !exists(path+textsSuffix) && v.records.written < 0:
+		r.miss(v.gap(agentpb.GapSize)) // it was just removed
+		return true
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		r.fail(err)
+		r.miss(v.gap(agentpb.GapUnreadable))
+		return true
+	}
+
+	size := v.records.written
+	if size < 0 {
+		size = max(1, extentOf(file))
+	}
+	isCut := int64(len(file)) < size
+	if v.records.written > 0 { // the writer may be replacing the extent
+		file = file[min(len(file), extentBytes):]
+	}
+
+	for payload := range payloads(file) {
+		if ctx.Err() != nil {
+			return false
+		}
+		if payload == nil {
+			r.startDamage()
+		}
+		r.decode(payload, visit)
+	}
+	if isCut {
+		r.startDamage()
+	}
+
+	r.decode(v.records.pending, visit)
+	r.endDamage(v.end)
+	return true
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func (r *reader) fail(err error) {
+	if r.err == nil {
+		r.err = err
+	}
+}
+
+func (r *reader) decode(payload []byte, visit func(head)) {
+	for d := decoder(payload); len(d) > 0; {
+		switch kind, content := d.entry(); kind {
+		case positionEntry:
+			if p, ok := content.position(); ok {
+				r.statements.seek(p.statements)
+				r.sessions.seek(p.sessions)
+			}
+		case statementEntry:
+			r.statements.add(content.statement)
+		case sessionEntry:
+			r.sessions.add(content.session)
+		case recordEntry:
+			h := content.head(r.view.start)
+			r.lastEnd = h.end
+			if !r.damagedSince.IsZero() {
+				r.endDamage(time.UnixMicro(h.end).Add(lateness))
+			}
+			visit(h)
+		}
+	}
+}
+
+func (r *reader) startDamage() {
+	r.statements.adrift = true
+	r.sessions.adrift = true
+	if r.damagedSince.IsZero() {
+		r.damagedSince = time.UnixMicro(r.lastEnd).Add(-lateness)
+	}
+}
+
+func (r *reader) endDamage(until time.Time) {
+	if r.damagedSince.IsZero() {
+		return
+	}
+
+	g := r.view.gap(agentpb.GapDamaged)
+	if r.view.category != gap {
+		g.Since = r.damagedSince
+	}
+	g.Until = until
+	r.miss(g)
+	r.damagedSince = time.Time{}
+}
+
+// textOf returns the reason if a statement's text is missing from its file. A hidden text is empty.
+func (r *reader) textOf(s *statement) (t text, lost string) {
+	if s.text == 0 || r.noText {
+		return t, ""
+	}
+	if r.textsLost == "" {
+		r.textsLost = r.readTexts()
+	}
+
+	stored := r.texts.at(s.text - 1)
+	if stored == nil {
+		return t, r.textsLost
+	}
+	d := *stored
+	d.strings(&t.statement, (*string)(&t.tables))
+	return t, ""
+}
+
+// readTexts returns the reason for any text that it does not find.
+func (r *reader) readTexts() string {
+	r.texts.reset()
+	file, err := r.view.texts.read(r.view.path(r.view.dir)+textsSuffix, &r.strings)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return agentpb.GapTextless
+	case err != nil:
+		r.fail(err)
+		return agentpb.GapUnreadable
+	}
+
+	for payload := range payloads(file) {
+		if payload == nil {
+			r.texts.adrift = true
+		}
+		r.decodeTexts(payload)
+	}
+	r.decodeTexts(r.view.texts.pending)
+
+	if r.view.texts.written == 0 { // the writer has forgotten them
+		return agentpb.GapTextless
+	}
+	return agentpb.GapDamaged
+}
+
+func (r *reader) decodeTexts(payload []byte) {
+	for d := decoder(payload); len(d) > 0; {
+		switch kind, content := d.entry(); kind {
+		case positionEntry:
+			if p, ok := content.position(); ok {
+				r.texts.seek(p.texts)
+			}
+		case textEntry:
+			r.texts.add(func() decoder { return content })
+		}
+	}
+}
+
+// definitionsOf stands in for the definitions that are lost, because the time and the duration of a record are still known.
+func (r *reader) definitionsOf(h head) (s *statement, who *session) {
+	s = r.statements.at(h.statement)
+	if s == nil {
+		s = &statement{kind: r.view.category.kind()}
+	}
+
+	who = r.sessions.at(h.session)
+	if who == nil {
+		who = &session{}
+	}
+	return s, who
+}
+
+// record also returns the reason if the text is missing.
+func (r *reader) record(h head) (_ record.Record, lost string) {
+	s, who := r.definitionsOf(h)
+	t, lost := r.textOf(s)
+	return h.record(s, who, t), lost
+}
+
+// read returns the written part of a file. It is valid until the buffer is used again.
+func (p part) read(path string, buffer *bytes.Buffer) ([]byte, error) {
+	if p.written == 0 {
+		return nil, nil
+	}
+
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+
+	limit := p.written
+	if limit < 0 {
+		limit = maxFileBytes
+	}
+	buffer.Reset()
+	_, err = buffer.ReadFrom(io.LimitReader(f, limit))
+	return buffer.Bytes(), err
+}

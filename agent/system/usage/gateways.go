@@ -1,0 +1,92 @@
+package usage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
+
+// gatewayInterval gives each step of the history at least one sample of a gateway's pool.
+const gatewayInterval = 4 * time.Second
+
+// GatewayTracker lists the connections of gateways in the background. The zero value is ready for use.
+type GatewayTracker struct {
+	mu     sync.Mutex
+	busy   bool
+	due    time.Time
+	latest map[string]gatewaySample // replaced, never modified
+	err    error
+}
+
+type gatewaySample struct {
+	state.Gateway
+	// queued contains the cookies of the sockets in the listen queue.
+	queued map[uint64]bool
+}
+
+// Report adds the latest samples to a snapshot, and starts the next ones if they are due. It does not block.
+func (t *GatewayTracker) Report(procRoot string, next *state.Snapshot, now time.Time) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var gateways []state.InstanceStatus
+	for i := range next.Instances {
+		in := &next.Instances[i]
+		if !in.Engine.Gateway() {
+			continue
+		}
+		if sample, ok := t.latest[in.ID]; ok {
+			in.Gateway = &sample.Gateway
+		}
+		gateways = append(gateways, *in)
+	}
+	if len(gateways) == 0 {
+		t.latest, t.err = nil, nil
+	} else if !t.busy && !now.Before(t.due) {
+		t.busy, t.due = true, now.Add(gatewayInterval)
+		go t.sample(procRoot, next.NodeName, gateways, t.latest)
+	}
+	return t.err
+}
+
+func (t *GatewayTracker) sample(procRoot, node string, gateways []state.InstanceStatus, before map[string]gatewaySample) {
+	samples, began := map[string]gatewaySample{}, time.Now()
+	var errs []error
+	for i := range gateways {
+		in := &gateways[i]
+		if sockets, err := listGatewaySockets(procRoot, &in.Instance); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
+		} else {
+			samples[in.ID] = sockets.sample(node, in, before[in.ID])
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.busy, t.latest, t.err = false, samples, errors.Join(errs...)
+	t.due = t.due.Add(20 * time.Since(began)) // limits the cost of large gateways to 5% of a CPU
+}
+
+func (g gatewaySockets) sample(node string, in *state.InstanceStatus, before gatewaySample) gatewaySample {
+	s := gatewaySample{queued: map[uint64]bool{}}
+	s.Backends = g.backends(scope{node, in.NetNS}, in.Ports)
+	if st := in.Statements; st != nil && !in.Engine.Traits().OpaquePool {
+		usable := s.Connections()
+		if in.Engine == state.PgBouncer { // other gateways may start a transaction without a connection
+			usable = max(0, usable-st.IdleTransactions)
+		}
+		s.Waiting = max(0, st.InFlight-st.Blocked-usable)
+	}
+	ports := in.ClientPorts()
+	for _, c := range g.tcp {
+		if c.inode == 0 && slices.Contains(ports, c.port) {
+			s.queued[c.cookie] = true
+			if before.queued[c.cookie] {
+				s.Unaccepted++
+			}
+		}
+	}
+	return s
+}

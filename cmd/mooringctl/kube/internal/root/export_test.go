@@ -1,4 +1,0 @@
-package root
-
-var CompletionTimeout = completionTimeout
-var Completions = completions

@@ -1,0 +1,67 @@
+package chaos
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/templates"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+func newTemplatesCommand(c *plugin.Client) *cobra.Command {
+	var builtin bool
+	cmd := &cobra.Command{
+		Use:   "templates [NAME]",
+		Short: "List experiment templates, or show one in detail",
+		Long: "templates shows the ChaosTemplates of a namespace and the built-in scenario library. A ChaosTemplate\n" +
+			"overrides the built-in template with the same name. Workflows can use only ChaosTemplates, so install\n" +
+			"the built-in templates that they need.",
+		Example: "  " + c.Name + " chaos templates replica-behind\n" +
+			"  " + c.Name + " chaos templates --builtin -o yaml | kubectl create -n shop -f -",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if builtin {
+				return printBuiltin(c, args)
+			}
+			s, err := c.Open()
+			if err != nil {
+				return err
+			}
+			if len(args) == 0 {
+				all, err := templates.List(cmd.Context(), c, s)
+				if err != nil {
+					return err
+				}
+				return resources.Print(c, s, resources.Known("templates"), all, false)
+			}
+			t, err := templates.Get(cmd.Context(), c, s, args[0])
+			if err != nil {
+				return err
+			}
+			return printTemplate(c, t)
+		},
+	}
+	cmd.Flags().BoolVar(&builtin, "builtin", false, "show only the built-in templates, without contacting a cluster")
+	return cmd
+}
+
+// printBuiltin prints the library, or the template that args names.
+func printBuiltin(c *plugin.Client, args []string) error {
+	if len(args) > 0 {
+		t, err := templates.Builtin(c, args[0])
+		if err != nil {
+			return err
+		}
+		return printTemplate(c, t)
+	}
+	all, err := templates.Library()
+	if err != nil {
+		return err
+	}
+	return c.Print(plugin.ListOf(all), func() error { return resources.PrintTable(c, resources.Known("templates"), all) })
+}
+
+func printTemplate(c *plugin.Client, t *v1alpha1.ChaosTemplate) error {
+	return c.Print(t, func() error { return templates.Print(c, t) })
+}

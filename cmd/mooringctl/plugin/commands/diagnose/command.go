@@ -1,0 +1,107 @@
+// Package diagnose implements the commands top, sessions, diagnose, incidents, records and query-plan, which get
+// data from the controller.
+package diagnose
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+// request is one invocation of a command.
+type request struct {
+	*plugin.Client
+	session *plugin.Session
+	spec    v1alpha1.DiagnosticQuerySpec
+}
+
+// command adds the selection of instances to cmd.
+func command(c *plugin.Client, t v1alpha1.QueryType, cmd *cobra.Command, run func(context.Context, *request) error) *cobra.Command {
+	r := &request{Client: c, spec: v1alpha1.DiagnosticQuerySpec{Type: t}}
+	cmd.Long += "\n\nWithout POD and --policy, it covers the namespace. It requires the ClusterRole mooring-diagnose there."
+	cmd.Args = cobra.MaximumNArgs(1)
+	cmd.Flags().StringVar(&r.spec.Policy, "policy", "", "select the instances of this DatabasePolicy or database")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if c.AllNamespaces {
+			return plugin.Invalidf("%s does not support --all-namespaces: select one with -n", cmd.Name())
+		}
+		if len(args) > 0 {
+			if r.spec.Pod = strings.TrimPrefix(args[0], "pod/"); r.spec.Pod == "" || strings.Contains(r.spec.Pod, "/") {
+				return plugin.Invalidf("%q is not a pod name: use -n for a namespace and --policy for a policy", args[0])
+			}
+		}
+		if r.session, err = c.Open(); err != nil {
+			return err
+		}
+		return run(cmd.Context(), r)
+	}
+	return cmd
+}
+
+func (r *request) send(ctx context.Context) (*query.Reply, error) {
+	reply := &query.Reply{}
+	return reply, r.do(ctx, reply)
+}
+
+func (r *request) do(ctx context.Context, reply any) error {
+	ctx, cancel := r.WithTimeout(ctx)
+	defer cancel()
+	return r.APIError(strings.ToLower(string(r.spec.Type)), query.Do(ctx, r.session, r.session.Namespace, r.spec, reply))
+}
+
+// show sends the query and prints the reply, as the given sections unless -o is set.
+func (r *request) show(ctx context.Context, sections func(*query.Reply) []string) error {
+	reply, err := r.send(ctx)
+	if err != nil {
+		return err
+	}
+	r.addLogs(ctx, reply)
+	if err := r.Print(reply, func() error {
+		_, err := fmt.Fprint(r.Out, screen.Sections(sections(reply)...))
+		return err
+	}); err != nil {
+		return err
+	}
+	return incomplete(failures(reply))
+}
+
+func failures(reply *query.Reply) (lines []string) {
+	for _, d := range reply.Databases {
+		for _, m := range d.Members() {
+			listed := slices.ContainsFunc(reply.Instances, func(in query.Instance) bool { return in.Name == m.Name })
+			if m.Error != "" && !listed {
+				lines = append(lines, m.Name+": "+m.Error)
+			}
+		}
+		for _, gap := range d.Gaps {
+			if !slices.Contains(reply.MissingNodes, gap.Node) {
+				lines = append(lines, fmt.Sprintf("%s: the sums lack its earlier history on node %q", gap.Member, gap.Node))
+			}
+		}
+	}
+	for _, in := range reply.Instances {
+		if in.Error != "" {
+			lines = append(lines, in.Name+": "+in.Error)
+		}
+	}
+	for _, node := range reply.MissingNodes {
+		lines = append(lines, fmt.Sprintf("the result lacks node %q: run `kubectl mooring status` to check its agent", node))
+	}
+	return lines
+}
+
+// incomplete fails the command if data is missing, so that a script does not take that for health.
+func incomplete(failures []string) error {
+	if len(failures) == 0 {
+		return nil
+	}
+	return plugin.Failf("%s", strings.Join(failures, "\n"))
+}

@@ -1,0 +1,146 @@
+package diagnose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+const defaultRecords, maxRecords = 50, 100_000
+
+// recordFlags are those of the records command.
+type recordFlags struct {
+	window
+	search            v1alpha1.RecordSearch
+	digest, execution string
+	minDuration       time.Duration
+	limit             int
+}
+
+// NewRecordsCommand returns the records command.
+func NewRecordsCommand(c *plugin.Client) *cobra.Command {
+	var f recordFlags
+	cmd := command(c, v1alpha1.QueryRecords, &cobra.Command{
+		Use:   "records [POD]",
+		Short: "Search slow, failed and audited executions, and follow one from its gateway to its shard",
+		Long: "records searches what the agents keep of single executions: slow and failed statements, DDL, privilege\n" +
+			"changes, refused logins and the matches of audit rules. Every answer says what was dropped. A table behind\n" +
+			"a view, a procedure or a trigger is not seen.\n\n" +
+			"--trace-id and --execution also show the time in each gateway and shard. -o wide shows each record in full,\n" +
+			"and -o csv and -o json export them. The exit status is 1 if the answer may lack matching records.",
+		Example: "  " + c.Name + " records -n shop --policy orders --slowest --since 1d\n" +
+			"  " + c.Name + " records -n shop --trace-id 4bf92f3577b34da6a3ce929d0e0e4736\n" +
+			"  " + c.Name + " records -n shop --rule cards --group-by user,table --since 7d -o csv",
+	}, func(ctx context.Context, r *request) error {
+		if err := f.apply(r); err != nil {
+			return err
+		}
+		reply, err := r.searchRecords(ctx, f.limit)
+		if err != nil {
+			return err
+		}
+		return cmp.Or(r.showRecords(reply), incomplete(reply.Failures()))
+	})
+	f.addFlags(cmd, time.Hour)
+	flags, s := cmd.Flags(), &f.search
+	flags.StringSliceVar(&s.Kinds, "kind", nil, "kinds or classes: "+strings.Join(agentpb.StoredKinds(), ", ")+" (default: all)")
+	flags.DurationVar(&f.minDuration, "min-duration", 0, "shortest duration, such as 500ms")
+	flags.StringVar(&f.digest, "digest", "", "ID of a statement, or its start")
+	// kubectl's --user selects a user of the kubeconfig.
+	flags.StringVar(&s.User, "db-user", "", "login or role in the database")
+	flags.StringVar(&s.Client, "client", "", "client's IP address, address with a port, or network in CIDR notation")
+	flags.StringVar(&s.Table, "table", "", "table, such as cards or billing.cards; * stands for any characters")
+	flags.StringVar(&s.Error, "error", "", "error code, such as 40P01 or 1213")
+	flags.StringArrayVar(&s.Tags, "tag", nil, "business tag as NAME=VALUE; can be repeated")
+	flags.StringVar(&s.Rule, "rule", "", "name of an audit rule, or * for any")
+	flags.StringVar(&s.TraceID, "trace-id", "", "trace ID or traceparent; without --since, it searches 14 days")
+	flags.StringVar(&f.execution, "execution", "", "follow the record of POD that ended at this time, as -o wide prints it")
+	flags.BoolVar(&s.Slowest, "slowest", false, "sort by duration, or groups by their total time")
+	flags.StringSliceVar(&s.GroupBy, "group-by", nil, "sum up by "+strings.Join(agentpb.RecordDimensions(), ", ")+" or tag:NAME")
+	flags.IntVar(&f.limit, "limit", defaultRecords, "number of records or groups")
+	return cmd
+}
+
+// apply rejects a bad search here, so that no SQL reaches the API server by mistake.
+func (f *recordFlags) apply(r *request) error {
+	if f.search.TraceID != "" && !f.since.given {
+		f.since.Duration = 14 * day
+	}
+	if err := f.window.apply(r); err != nil {
+		return err
+	}
+	most := maxRecords
+	if f.search.Slowest || len(f.search.GroupBy) > 0 {
+		most = v1alpha1.MaxRecords
+	}
+	if f.limit < 1 || f.limit > most {
+		return plugin.Invalidf("--limit %d must be from 1 to %d: choose a shorter window for the rest", f.limit, most)
+	}
+	if f.execution != "" {
+		at, err := time.Parse(time.RFC3339, f.execution)
+		if err != nil {
+			return plugin.Invalidf("invalid --execution %q: copy the end time of a record from -o wide", f.execution)
+		}
+		f.search.Execution = &metav1.MicroTime{Time: at}
+	}
+	f.search.MinMicroseconds = f.minDuration.Microseconds()
+	r.spec.Digest, r.spec.Records = f.digest, &f.search
+	if _, err := query.RecordFilter(r.spec); err != nil {
+		return plugin.Invalidf("%v", err)
+	}
+	return nil
+}
+
+// searchRecords requests one page after another, because a reply has a limited size.
+func (r *request) searchRecords(ctx context.Context, limit int) (all *query.Records, _ error) {
+	search := r.spec.Records
+	for missing := limit; ; {
+		page := &query.Records{}
+		search.Limit = int32(min(missing, v1alpha1.MaxRecords))
+		if err := r.do(ctx, page); err != nil {
+			return nil, err
+		}
+		found := page.Records
+		more := missing > len(found) && len(found) > 0 && uint64(len(found)) < page.Matched && !search.Slowest
+		if more {
+			// The next page repeats the last time, which further records may have.
+			last := found[len(found)-1].End()
+			search.Before = &metav1.MicroTime{Time: last}
+			if i := slices.IndexFunc(found, func(x query.Record) bool { return x.End().Equal(last) }); i > 0 {
+				found, search.Before.Time = found[:i], last.Add(time.Microsecond)
+			}
+		}
+		if all == nil {
+			all, page.Records = page, nil
+			r.spec.At = cmp.Or(r.spec.At, &metav1.Time{Time: page.To.Truncate(time.Second).Add(time.Second)})
+		} else {
+			all.AddFailures(page)
+		}
+		if all.Records, missing = append(all.Records, found...), missing-len(found); !more {
+			return all, nil
+		}
+	}
+}
+
+func (r *request) showRecords(reply *query.Records) error {
+	if r.Format == "csv" {
+		return reply.WriteCSV(r.Out)
+	}
+	return r.Print(reply, func() error {
+		view := screen.Records{Columns: screen.Columns(r.Out, 110), Zone: time.Local, Wide: r.Format == "wide"}
+		_, err := fmt.Fprint(r.Out, screen.Sections(view.Sections(reply)...))
+		return err
+	})
+}

@@ -1,0 +1,176 @@
+package diagnose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+type top struct {
+	*request
+	interval     time.Duration
+	once         bool
+	sort         string
+	digests      int
+	transactions uint
+	window       window
+
+	old, now sample
+}
+
+// sample is one reply.
+type sample struct {
+	at        time.Time
+	instances []trend.Sample
+	databases []*query.Database
+	failures  []string
+}
+
+// NewTopCommand returns the top command.
+func NewTopCommand(c *plugin.Client) *cobra.Command {
+	t := &top{}
+	cmd := command(c, v1alpha1.QueryTop, &cobra.Command{
+		Use:   "top [POD]",
+		Short: "Show live load, top statements and waits",
+		Long: "top shows the screen of `mooringctl top` for instances on any node. LOAD is the average number of active\n" +
+			"statements. Press s to change the sort order and q to quit. -o json and -o yaml imply --once.\n" +
+			"With --at or --since, it prints one frame from the history. P99 and the gauges are then the highest values.",
+		Example: "  " + c.Name + " top -n shop\n  " + c.Name + " top -n shop --policy orders --once",
+	}, t.run)
+	f := cmd.Flags()
+	f.DurationVar(&t.interval, "interval", 5*time.Second, "refresh interval, at least 2s")
+	f.BoolVar(&t.once, "once", false, "print one frame and exit")
+	f.StringVar(&t.sort, "sort", "load", "sort order: "+strings.Join(screen.Sorts(), ", "))
+	f.IntVar(&t.digests, "digests", 20, "number of statement digests to show")
+	f.UintVar(&t.transactions, "transactions", screen.DefaultTransactions, "number of transaction templates to show")
+	t.window.addFlags(cmd, defaultWindow)
+	return cmd
+}
+
+func (t *top) run(ctx context.Context, r *request) error {
+	t.request = r
+	// Agents refresh their counters once per second, and rates need two samples.
+	minInterval := 2 * r.RetryInterval
+	switch {
+	case t.interval < minInterval:
+		return plugin.Invalidf("--interval %v must be at least %v", t.interval, minInterval)
+	case !slices.Contains(screen.Sorts(), t.sort):
+		return plugin.Invalidf("invalid --sort %q: use one of %s", t.sort, strings.Join(screen.Sorts(), ", "))
+	case t.digests < 0:
+		return plugin.Invalidf("--digests %d must not be negative", t.digests)
+	case t.window.at != "" || t.window.since.given:
+		return t.stored(ctx)
+	}
+	if err := t.sample(ctx); err != nil {
+		return err
+	}
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(t.interval):
+	}
+	if !t.once && r.Document == nil {
+		live := screen.Live{Out: r.Out, In: os.Stdin, Interval: t.interval, Sort: t.sort, Next: t.next}
+		return live.Run(ctx)
+	}
+	f, err := t.next(ctx, t.sort)
+	if err != nil {
+		return err
+	}
+	return t.print(f)
+}
+
+// stored prints one frame for a window of the history.
+func (t *top) stored(ctx context.Context) error {
+	t.window.at = cmp.Or(t.window.at, "0s") // without an end, the query is for live counters
+	if err := t.window.apply(t.request); err != nil {
+		return err
+	}
+	reply, err := t.send(ctx)
+	if err != nil {
+		return err
+	}
+	var before, after []trend.Sample
+	var covered time.Duration
+	for _, in := range reply.Instances {
+		old, now := screen.Samples(in.Diagnosis.Value.GetCountersBefore()), screen.Samples(in.Diagnosis.Value.GetCounters())
+		if len(old) != 1 || len(now) != 1 {
+			continue
+		}
+		now[0].Name = in.Name
+		if slices.ContainsFunc(after, func(s trend.Sample) bool { return s.ID == now[0].ID }) {
+			old[0].ID, now[0].ID = in.Name, in.Name // a pod that has moved has the same ID on both nodes
+		}
+		before, after, covered = append(before, old[0]), append(after, now[0]), max(covered, now[0].Time.Sub(old[0].Time))
+	}
+	f := screen.Build(before, after, t.digests, t.sort)
+	f.ShowDatabases(reply.Databases, t.databaseView(t.sort))
+	f.LimitTransactions(t.transactions)
+	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, failures(reply), t.spec.At.Time, covered.Seconds()
+	return t.print(f)
+}
+
+func (t *top) databaseView(sort string) screen.DatabaseView {
+	return screen.DatabaseView{Statements: t.digests, Sort: sort, Wide: t.Format == "wide"}
+}
+
+func (t *top) print(f screen.Frame) error {
+	if err := t.Print(&f, func() error {
+		_, err := fmt.Fprintln(t.Out, strings.Join(f.Lines(screen.Columns(t.Out, math.MaxInt32)), "\n"))
+		return err
+	}); err != nil {
+		return err
+	}
+	return incomplete(f.Missing)
+}
+
+func (t *top) sample(ctx context.Context) error {
+	reply, err := t.send(ctx)
+	if err != nil {
+		return err
+	}
+	t.old, t.now = t.now, sample{at: time.Now(), databases: reply.Databases, failures: failures(reply)}
+	for _, in := range reply.Instances {
+		for _, s := range screen.Samples(in.Diagnosis.Value.GetCounters()) {
+			s.Name = in.Name
+			t.now.instances = append(t.now.instances, s)
+		}
+	}
+	return nil
+}
+
+// next returns a frame. A key press soon after a sample only sorts it again.
+func (t *top) next(ctx context.Context, sort string) (screen.Frame, error) {
+	if time.Since(t.now.at) >= t.interval/2 {
+		if err := t.sample(ctx); err != nil {
+			return screen.Frame{}, err
+		}
+	}
+	missing := slices.Clone(t.now.failures)
+	var fresh []trend.Sample
+	for _, s := range t.now.instances {
+		if slices.ContainsFunc(t.old.instances, func(o trend.Sample) bool { return o.ID == s.ID && !s.Time.After(o.Time) }) {
+			missing = append(missing, s.Name+": the agent has not refreshed its counters; try a longer --interval")
+		} else {
+			fresh = append(fresh, s)
+		}
+	}
+	f := screen.Build(t.old.instances, fresh, t.digests, sort)
+	f.ShowDatabases(t.now.databases, t.databaseView(sort))
+	f.LimitTransactions(t.transactions)
+	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, missing, t.now.at, t.now.at.Sub(t.old.at).Seconds()
+	return f, nil
+}

@@ -1,0 +1,88 @@
+package diagnose
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+)
+
+const (
+	day           = 24 * time.Hour
+	defaultWindow = 5 * time.Minute
+)
+
+// window has the flags that select a period of the history.
+type window struct {
+	at    string
+	since length
+}
+
+func (w *window) addFlags(cmd *cobra.Command, since time.Duration) {
+	w.since.Duration = since
+	cmd.Flags().StringVar(&w.at, "at", "",
+		"end of the window: a local time such as 03:15, an RFC 3339 time, or an age such as 2h (default: now)")
+	cmd.Flags().Var(&w.since, "since", "length of the window, from 30s to 14d")
+}
+
+func (w *window) apply(r *request) (err error) {
+	if w.since.Duration < 30*time.Second || w.since.Duration > 14*day {
+		return plugin.Invalidf("--since %v must be from 30s to 14d", w.since)
+	}
+	r.spec.WindowSeconds = int32(w.since.Seconds())
+	r.spec.At, err = parseAt(w.at, r.Now())
+	return err
+}
+
+// length is a duration flag that also accepts whole days.
+type length struct {
+	time.Duration
+	given bool
+}
+
+func (*length) Type() string { return "duration" }
+
+func (l *length) Set(text string) (err error) {
+	l.given = true
+	number, inDays := strings.CutSuffix(text, "d")
+	if days, err := strconv.ParseUint(number, 10, 16); inDays && err == nil {
+		l.Duration = time.Duration(days) * day
+		return nil
+	}
+	if l.Duration, err = time.ParseDuration(text); err != nil {
+		return errors.New("use a duration such as 15m, 8h or 7d")
+	}
+	return nil
+}
+
+// parseAt returns nil for an empty text. A time of day means its latest occurrence.
+func parseAt(text string, now time.Time) (*metav1.Time, error) {
+	if text == "" {
+		return nil, nil
+	}
+	if age := new(length); age.Set(text) == nil {
+		return &metav1.Time{Time: now.Add(-age.Abs())}, nil
+	}
+	for _, layout := range []string{"15:04", time.TimeOnly, "2006-01-02 15:04", time.DateTime, time.RFC3339} {
+		t, err := time.ParseInLocation(layout, text, now.Location())
+		switch {
+		case err != nil:
+			continue
+		case t.Year() == 0:
+			t = time.Date(now.Year(), now.Month(), now.Day(), t.Hour(), t.Minute(), t.Second(), 0, now.Location())
+			if t.After(now) {
+				t = t.AddDate(0, 0, -1)
+			}
+		case t.After(now):
+			return nil, plugin.Invalidf("--at %q is in the future: it is now %s", text, now.Format(time.RFC3339))
+		}
+		return &metav1.Time{Time: t}, nil
+	}
+	return nil, plugin.Invalidf("invalid --at %q: use a time such as 03:15 or %s, or an age such as 2h",
+		text, now.Format(time.RFC3339))
+}

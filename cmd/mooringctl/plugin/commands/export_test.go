@@ -1,0 +1,4 @@
+package commands
+
+var CompletionTimeout = completionTimeout
+var Completions = completions

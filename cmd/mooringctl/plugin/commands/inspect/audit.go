@@ -1,0 +1,58 @@
+package inspect
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/report"
+)
+
+// briefItems is the number of items that a check lists without -o wide.
+const briefItems = 5
+
+func auditScore(x report.InspectedCluster) string {
+	if x.Audit == nil {
+		return "-"
+	}
+	return strconv.Itoa(x.Audit.Score)
+}
+
+// printAudit omits the checks that do not apply, unless wide is true.
+func printAudit(t io.Writer, x report.InspectedCluster, wide bool) {
+	fmt.Fprintf(t, "\nAudit of %s:\nCHECK\tWEIGHT\tRESULT\tEVIDENCE\n", screen.OneLine(x.Title()))
+	for _, check := range x.Audit.Checks {
+		if check.Result == report.CheckNotApplicable && !wide {
+			continue
+		}
+		lines := slices.Clone(check.Evidence)
+		if cut := len(check.Items) - briefItems; cut > 0 && !wide {
+			check.Items, check.Omitted = check.Items[:briefItems], check.Omitted+cut
+		}
+		if lines = append(lines, itemLines(check.Items)...); check.Omitted > 0 {
+			lines = append(lines, "- "+check.More())
+		}
+		check.Evidence = append(lines, itemLines(check.Exempt)...)
+		printCheck(t, check.InspectionCheck)
+	}
+	fmt.Fprintf(t, "\n%s\n", x.Audit.ChangesTitle())
+	for _, c := range x.Audit.Changes {
+		fmt.Fprintf(t, "  %s  %s\n", c.Time.UTC().Format(time.RFC3339), screen.OneLine(c.Description()))
+	}
+}
+
+func itemLines(items []report.AuditItem) (lines []string) {
+	for _, item := range items {
+		lines = append(lines, "- "+item.Object+": "+item.Description())
+		if item.Statement != "" {
+			lines = append(lines, "> "+item.Statement)
+		}
+		if item.Remedy != "" && !item.Undecided {
+			lines = append(lines, "Fix: "+item.Remedy)
+		}
+	}
+	return lines
+}

@@ -1,0 +1,207 @@
+// Package inspect implements the inspect command, which scores database clusters.
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/report"
+)
+
+const help = `inspect checks each database cluster and gives it a score from 0 to 100: the weighted share of the checks that
+passed. A check that cannot run is listed as not checked, and earns no points.
+
+With -o wide, or for a single cluster, it also prints the weight, evidence and remedy of each check.
+-o html prints one self-contained page.
+
+--audit adds the checks of settings, accounts, schemas, workload, backups and placement, with a score of their own
+and what has changed since the last inspection. Most of them need spec.probe.inspect in the policy. The agents then
+read the servers again. With --cached or -A, they return their daily results. -A names no account, table or statement.
+
+The command requires the ClusterRole mooring-diagnose in the namespace. For -A, it requires that role in
+Mooring's own namespace.`
+
+// pollInterval is the pause between two queries while servers are being read.
+const pollInterval = time.Second
+
+type options struct {
+	policy        string
+	minimum       int
+	audit, cached bool
+	since         time.Duration
+}
+
+// NewCommand returns the inspect command.
+func NewCommand(c *plugin.Client) *cobra.Command {
+	var o options
+	cmd := &cobra.Command{
+		Use:   "inspect",
+		Short: "Check and score database clusters",
+		Long:  help,
+		Example: "  " + c.Name + " inspect --policy orders\n  " + c.Name + " inspect -A --fail-below 80 -o html > inspection.html\n  " +
+			c.Name + " inspect --audit --policy orders --since 720h",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := o.validate(); err != nil {
+				return err
+			}
+			result, err := fetch(cmd.Context(), c, o)
+			if err != nil {
+				return err
+			}
+			if err := c.Print(result, func() error { return printInspection(c, result, o.audit) }); err != nil {
+				return err
+			}
+			return cmp.Or(checkScores(result, o.minimum), checkChanges(result))
+		},
+	}
+	cmd.Flags().StringVar(&o.policy, "policy", "", "only the clusters of this DatabasePolicy, or with --audit of this database")
+	cmd.Flags().IntVar(&o.minimum, "fail-below", 0, "exit with status 1 if a cluster has less than this `SCORE`, or none is found")
+	cmd.Flags().BoolVar(&o.audit, "audit", false, "also check settings, accounts, schemas, workload, backups and placement")
+	cmd.Flags().BoolVar(&o.cached, "cached", false, "with --audit, use the latest results instead of reading the servers")
+	cmd.Flags().DurationVar(&o.since, "since", 0, "with --audit, list the changes of this period instead of those since the last inspection")
+	return cmd
+}
+
+func (o options) validate() error {
+	switch {
+	case o.minimum < 0 || o.minimum > 100:
+		return plugin.Invalidf("invalid --fail-below %d: use a score from 0 to 100", o.minimum)
+	case o.since < 0:
+		return plugin.Invalidf("invalid --since %v: use a positive duration, such as 720h", o.since)
+	case !o.audit && (o.cached || o.since != 0):
+		return plugin.Invalidf("--cached and --since apply only to an audit: add --audit")
+	}
+	return nil
+}
+
+func fetch(ctx context.Context, c *plugin.Client, o options) (*report.Inspection, error) {
+	s, err := c.Open()
+	if err != nil {
+		return nil, err
+	}
+	namespace := s.Namespace
+	if c.AllNamespaces {
+		c.FindSystemNamespace(ctx, s)
+		namespace = c.SystemNamespace
+	}
+	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryInspect, Policy: o.policy, AllNamespaces: c.AllNamespaces}
+	if o.audit {
+		spec.Type, spec.Refresh = v1alpha1.QueryAudit, !o.cached && !c.AllNamespaces
+	}
+	if o.since > 0 {
+		spec.ChangesSince = new(metav1.NewTime(time.Now().Add(-o.since)))
+	}
+	// The agents end a reading after ten minutes.
+	for wait := spec.Refresh; ; spec.Refresh = false {
+		result := &report.Inspection{}
+		bounded, cancel := c.WithTimeout(ctx)
+		err := query.Do(bounded, s, namespace, spec, result)
+		if cancel(); err != nil {
+			return nil, c.APIError("inspect", fmt.Errorf("%w%s", err, c.NamespaceHint()))
+		}
+		if !result.Running || !wait {
+			return result, nil
+		}
+		if spec.Refresh {
+			fmt.Fprintln(c.ErrOut, "waiting for the agents, which read large servers slowly; --cached shows the latest results")
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+func checkScores(result *report.Inspection, minimum int) error {
+	below := 0
+	for _, x := range result.Clusters {
+		if x.LowestScore() < minimum {
+			below++
+		}
+	}
+	switch {
+	case below > 0:
+		return plugin.Failf("%d of %d database clusters scored below %d", below, len(result.Clusters), minimum)
+	case minimum > 0 && len(result.Clusters) == 0:
+		return plugin.Failf("no database cluster was inspected: check the namespace")
+	case len(result.MissingNodes) > 0:
+		return plugin.Failf("the result lacks the nodes %q: run `kubectl mooring status` to check their agents", result.MissingNodes)
+	}
+	return nil
+}
+
+// checkChanges fails if a list of changes is incomplete.
+func checkChanges(result *report.Inspection) error {
+	for _, x := range result.Clusters {
+		if x.Audit != nil && x.Audit.ChangesLost {
+			return plugin.Failf("the changes of %s are incomplete: an agent's file was corrupt, or had too many", screen.OneLine(x.Title()))
+		}
+	}
+	return nil
+}
+
+func printInspection(c *plugin.Client, result *report.Inspection, audit bool) error {
+	if c.Format == "html" {
+		return result.HTML(c.Out)
+	}
+	if pods := result.Undeclared; len(pods) > 0 {
+		fmt.Fprintf(c.ErrOut, "database pods without a policy are not checked (%d, such as %s): run `%s adopt`\n",
+			len(pods), screen.OneLine(pods[0]), c.Name)
+	}
+	if len(result.Clusters) == 0 {
+		fmt.Fprintln(c.ErrOut, "no DatabasePolicy found: choose a namespace with -n, or all with -A")
+		return nil
+	}
+	titles := []string{"CLUSTER", "SCORE"}
+	if audit {
+		titles = append(titles, "AUDIT")
+	}
+	t := screen.Table(c.Out, append(titles, "FAILED", "NOT CHECKED")...)
+	for _, x := range result.Clusters {
+		cells := []any{x.Title(), x.Score}
+		if audit {
+			cells = append(cells, auditScore(x))
+		}
+		screen.Row(t, append(cells, x.AllChecksWith(report.CheckFailed), x.AllChecksWith(report.CheckUnknown))...)
+	}
+	if c.Format == "wide" || len(result.Clusters) == 1 {
+		for _, x := range result.Clusters {
+			printChecks(t, x)
+			if x.Audit != nil {
+				printAudit(t, x, c.Format == "wide")
+			}
+		}
+	}
+	return t.Flush()
+}
+
+func printChecks(t io.Writer, x report.InspectedCluster) {
+	fmt.Fprintf(t, "\n%s:\nCHECK\tWEIGHT\tRESULT\tEVIDENCE\n", screen.OneLine(x.Title()))
+	for _, check := range x.Checks {
+		printCheck(t, check)
+	}
+}
+
+func printCheck(t io.Writer, check report.InspectionCheck) {
+	var lines []string
+	for _, line := range check.Evidence {
+		lines = append(lines, screen.OneLine(line))
+	}
+	if check.Remedy != "" {
+		lines = append(lines, "Remedy: "+screen.OneLine(check.Remedy))
+	}
+	fmt.Fprintf(t, "%s\t%d\t%s\t%s\n", check.Name, check.Weight, check.Result, strings.Join(lines, "\n\t\t\t"))
+}

@@ -1,0 +1,93 @@
+package inspect_test
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/report"
+)
+
+func TestInspect(t *testing.T) {
+	reply := report.Inspection{Undeclared: []string{"shop/cache-0"}, Clusters: []report.InspectedCluster{{
+		Namespace: "shop", Policy: "orders", Name: "orders", Score: 70, Checks: []report.InspectionCheck{
+			{Name: "limits", Weight: 5, Result: report.CheckFailed, Evidence: []string{"<script>\x1b[2J"}, Remedy: "set them"},
+			{Name: "drill", Weight: 10, Result: report.CheckUnknown},
+		},
+	}}}
+	var last *v1alpha1.DiagnosticQuery
+	c := plugintest.NewCluster(t, interceptor.Funcs{
+		Create: func(_ context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) (err error) {
+			last = o.(*v1alpha1.DiagnosticQuery)
+			last.Status.Reply, err = query.Seal(last.Spec.PublicKey, reply)
+			return err
+		},
+	})
+	run := func(line string, status int) string {
+		out, warnings, err := c.Run(t.Context(), strings.Fields(line)...)
+		require.Equal(t, status, plugintest.ExitStatus(err), "%s: %v", line, err)
+		return out + warnings
+	}
+	require.Regexp(t, `(?s)shop/orders +70 +limits +drill\n.*limits +5 +failed +<script>\[2J\n +Remedy: set them.*shop/cache-0`,
+		run("inspect --policy orders --fail-below 70", 0))
+	require.Equal(t, []string{"shop", "orders"}, []string{last.Namespace, last.Spec.Policy})
+
+	var decoded report.Inspection
+	require.NoError(t, json.Unmarshal([]byte(run("inspect -A -o json --fail-below 71", 1)), &decoded))
+	require.Equal(t, reply, decoded)
+	require.True(t, last.Spec.AllNamespaces && last.Namespace == "mooring-system")
+
+	page := run("inspect -o html", 0)
+	require.Regexp(t, `(?s)^<!doctype html>.*shop/cache-0.*failed, weight 5.*&lt;script&gt;.*set them.*</html>$`, page)
+	require.NotRegexp(t, `<script|<link|src=`, page)
+
+	run("inspect --fail-below 101", 2)
+	run("status -o html", 2)
+	reply.Clusters = nil
+	require.Contains(t, run("inspect", 0), "no DatabasePolicy found")
+	run("inspect --fail-below 1", 1)
+}
+
+func TestAudit(t *testing.T) {
+	reply := report.Inspection{Clusters: []report.InspectedCluster{{Namespace: "shop", Policy: "orders", Name: "orders", Score: 100}}}
+	reply.Clusters[0].Audit = &report.Audit{
+		Score: 40, Changes: []report.AuditChange{{Text: "fsync changed from on to off", Members: []string{"orders-1"}}},
+		Checks: []report.AuditCheck{{
+			InspectionCheck: report.InspectionCheck{Name: "durability", Weight: 10, Result: report.CheckFailed},
+			Items:           []report.AuditItem{{Object: "fsync\x1b", Evidence: "is off", Remedy: "ALTER SYSTEM"}},
+			Exempt:          []report.AuditItem{{Object: "full_page_writes", Evidence: "is off", Reason: "ZFS"}},
+		}},
+	}
+	var specs []v1alpha1.DiagnosticQuerySpec
+	c := plugintest.NewCluster(t, interceptor.Funcs{
+		Create: func(_ context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) (err error) {
+			q := o.(*v1alpha1.DiagnosticQuery)
+			specs, reply.Running = append(specs, q.Spec), q.Spec.Refresh
+			q.Status.Reply, err = query.Seal(q.Spec.PublicKey, reply)
+			return err
+		},
+	})
+	run := func(line string, status int) string {
+		specs = nil
+		out, _, err := c.Run(t.Context(), strings.Fields(line)...)
+		require.Equal(t, status, plugintest.ExitStatus(err), "%s: %v", line, err)
+		return out
+	}
+	require.Regexp(t, `(?s)shop/orders +100 +40 +durability.*- fsync: is off\n +Fix: ALTER SYSTEM\n.*is off; exempt: ZFS.*to off \(on orders-1\)`,
+		run("inspect --audit --fail-below 41", 1))
+	require.Equal(t, []bool{true, false}, []bool{specs[0].Refresh, specs[1].Refresh}, "it reads once, and then waits")
+	require.Regexp(t, `(?s)Audit: 40 of 100.*ALTER SYSTEM.*exempt: ZFS.*on to off`, run("inspect --audit --cached --since 24h -o html", 0))
+	require.True(t, len(specs) == 1 && specs[0].ChangesSince != nil)
+	run("inspect --audit -A", 0)
+	require.False(t, specs[0].Refresh)
+	run("inspect --cached", 2)
+	run("inspect --audit --since -1h", 2)
+}

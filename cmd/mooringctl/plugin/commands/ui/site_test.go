@@ -1,0 +1,63 @@
+package ui
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/web/page"
+)
+
+// shopOnly is a cluster in which the user may query one namespace.
+type shopOnly struct{ client.WithWatch }
+
+func (shopOnly) Create(_ context.Context, o client.Object, _ ...client.CreateOption) (err error) {
+	q := o.(*v1alpha1.DiagnosticQuery)
+	if q.Namespace != "shop" {
+		return apierrors.NewForbidden(schema.GroupResource{Resource: "diagnosticqueries"}, "", errors.New("no role"))
+	}
+	q.Status.Reply, err = query.Seal(q.Spec.PublicKey, []page.Instance{{Namespace: "shop", Pod: "orders-0"}})
+	return err
+}
+
+func (shopOnly) Delete(context.Context, client.Object, ...client.DeleteOption) error { return nil }
+
+func TestOnlyThePrintedAddressHasPages(t *testing.T) {
+	c := plugin.NewClient("kubectl mooring", io.Discard, io.Discard)
+	s := site{source: newSource(c, &plugin.Session{WithWatch: shopOnly{}, Namespace: "shop"}), secret: "KEY", now: time.Now}
+	for _, x := range []struct {
+		method, address string
+		status          int
+		text            string
+	}{
+		{"GET", "127.0.0.1:81/KEY/", http.StatusOK, "orders-0"},
+		{"GET", "localhost:82/KEY/style.css", http.StatusOK, "--ink"},
+		{"GET", "127.0.0.1:81/KEY", http.StatusFound, "/KEY/"},
+		{"GET", "127.0.0.1:81/", http.StatusForbidden, "Open the address"},
+		{"GET", "127.0.0.1:81/live?of=/", http.StatusForbidden, "Open the address"},
+		{"GET", "127.0.0.1:81/KEYS/", http.StatusForbidden, "Open the address"},
+		{"GET", "example.com:81/KEY/", http.StatusForbidden, "Open the address"},
+		{"POST", "127.0.0.1:81/KEY/", http.StatusMethodNotAllowed, "Not Allowed"},
+		{"GET", "127.0.0.1:81/KEY/?namespace=payroll", http.StatusForbidden, "mooring-diagnose with a RoleBinding in payroll"},
+		{"GET", "127.0.0.1:81/KEY/instances/payroll/db-0", http.StatusForbidden, "No access to this namespace"},
+		{"GET", "127.0.0.1:81/KEY/nodes", http.StatusNotFound, "Not found"},
+	} {
+		reply := httptest.NewRecorder()
+		s.handler().ServeHTTP(reply, httptest.NewRequest(x.method, "http://"+x.address, nil))
+		require.Equal(t, x.status, reply.Code, x.address)
+		require.Contains(t, reply.Body.String(), x.text)
+		require.Equal(t, "no-referrer", reply.Header().Get("Referrer-Policy"))
+	}
+}

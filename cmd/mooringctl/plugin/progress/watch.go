@@ -1,0 +1,146 @@
+// Package progress watches a resource until it finishes, and prints the changes in its status.
+package progress
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/watch"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+)
+
+// noStatusWarningDelay is how long a resource may have no status before the user is advised to check the controller.
+const noStatusWarningDelay = 10 * time.Second
+
+// State classifies one version of a watched resource.
+type State int
+
+const (
+	// Unprocessed means that the controller has not written a status yet.
+	Unprocessed State = iota
+	Running
+	Finished
+)
+
+// Watcher holds a resource to watch and the callbacks for it.
+type Watcher struct {
+	*plugin.Session
+	Object client.Object
+	// List is an empty list of the object's kind.
+	List     client.ObjectList
+	OnUpdate func(client.Object) State
+	// OnTick is optional and is called every second.
+	OnTick func()
+	// hint fires when it is time to warn that no controller has processed the resource. It is nil once
+	// the resource has a status.
+	hint <-chan time.Time
+}
+
+// Watch calls f.OnUpdate with each version of the resource until that returns Finished. It retries
+// while the API server is unreachable.
+func Watch(ctx context.Context, c *plugin.Client, f *Watcher) error {
+	o := f.Object
+	f.hint = time.After(noStatusWarningDelay)
+	quiet := false
+	for {
+		done, err := watchOnce(ctx, c, f)
+		var final *plugin.Failure
+		switch {
+		case done:
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.As(err, &final):
+			return err
+		case apierrors.IsNotFound(err):
+			return plugin.Failf("%s %w", o.GetName(), plugin.ErrDeleted)
+		case apierrors.IsForbidden(err):
+			return c.APIError("watch "+o.GetName(), err)
+		case err != nil && !quiet:
+			fmt.Fprintf(c.ErrOut, "cannot reach the API server (%v); retrying\n", err)
+		}
+		// Warn once per outage. A watch that ends normally is reopened silently.
+		quiet = err != nil
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(c.RetryInterval):
+		}
+	}
+}
+
+// watchOnce runs one watch request until the resource finishes or the watch ends.
+func watchOnce(ctx context.Context, c *plugin.Client, f *Watcher) (done bool, err error) {
+	o := f.Object
+	// Start the watch before the first Get, so that no update is missed.
+	w, err := f.Watch(ctx, f.List, client.InNamespace(o.GetNamespace()), client.MatchingFields{"metadata.name": o.GetName()})
+	if err != nil {
+		return false, err
+	}
+	defer w.Stop()
+	requestCtx, cancel := c.WithTimeout(ctx)
+	defer cancel()
+	if err := f.Get(requestCtx, client.ObjectKeyFromObject(o), o); err != nil {
+		return false, err
+	}
+	if f.handle(o) {
+		return true, nil
+	}
+	second := time.NewTicker(time.Second)
+	defer second.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return false, ctx.Err()
+		case <-second.C:
+			if f.OnTick != nil {
+				f.OnTick()
+			}
+		case <-f.hint:
+			fmt.Fprintf(c.ErrOut, "no controller has processed this resource yet; run `%s status` to check the controller\n", c.Name)
+		case e, open := <-w.ResultChan():
+			if !open {
+				return false, nil
+			}
+			if e.Type == watch.Error {
+				return false, apierrors.FromObject(e.Object)
+			}
+			now, ok := e.Object.(client.Object)
+			if !ok || now.GetName() != o.GetName() {
+				continue
+			}
+			if e.Type == watch.Deleted {
+				return false, plugin.Failf("%s %w", o.GetName(), plugin.ErrDeleted)
+			}
+			if f.handle(now) {
+				return true, nil
+			}
+		}
+	}
+}
+
+// handle passes one version to the callback and reports whether the resource has finished.
+func (f *Watcher) handle(o client.Object) bool {
+	p := f.OnUpdate(o)
+	if p != Unprocessed {
+		f.hint = nil
+	}
+	return p == Finished
+}
+
+// StoppedError converts a timeout or interrupt of a watch into a Failure. Its message states that the
+// operation is still running, and how to stop it.
+func StoppedError(c *plugin.Client, err error, what, end string) error {
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return plugin.Timeoutf("%s did not finish within --timeout and is still running; %s", what, end)
+	case errors.Is(err, context.Canceled):
+		return plugin.Failf("stopped watching; %s is still running; %s", what, end)
+	}
+	return err
+}

@@ -1,0 +1,91 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+const (
+	defaultTimeout   = 30 * time.Second
+	deleteTimeout    = 3 * time.Second
+	minPoll, maxPoll = 50 * time.Millisecond, 500 * time.Millisecond
+)
+
+// ErrNoReply means that the API server accepted a query, but no controller answered it in time.
+var ErrNoReply = errors.New("the controller did not reply: it is down, busy or older than this plugin; " +
+	"an administrator can check it with `kubectl mooring status`")
+
+// ErrForbidden is part of the error for a user who may not create queries in a namespace.
+var ErrForbidden = errors.New("to get this permission, bind the ClusterRole mooring-diagnose with a RoleBinding")
+
+// Do sends a query and decodes the JSON of its reply. It waits 30 seconds if ctx has no deadline.
+func Do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
+	if _, bounded := ctx.Deadline(); !bounded {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, defaultTimeout)
+		defer cancel()
+	}
+	key, err := kem().GenerateKey()
+	if err != nil {
+		return fmt.Errorf("generate a key: %w", err)
+	}
+	spec.PublicKey = key.PublicKey().Bytes()
+	q := &v1alpha1.DiagnosticQuery{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, GenerateName: strings.ToLower(string(spec.Type)) + "-"},
+		Spec:       spec,
+	}
+	switch err := c.Create(ctx, q); {
+	case meta.IsNoMatchError(err):
+		return errors.New("the CRD diagnosticqueries.mooring.dev is not installed: " +
+			"run `kubectl mooring install`, or apply the CRDs of this release")
+	case apierrors.IsForbidden(err):
+		return fmt.Errorf("%v; %w in %s", err, ErrForbidden, namespace)
+	case apierrors.IsInvalid(err) && apierrors.HasStatusCause(err, metav1.CauseTypeFieldValueNotSupported):
+		return fmt.Errorf("the installed Mooring is older than this plugin, and has no queries of type %s: upgrade it", spec.Type)
+	case err != nil:
+		return err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
+		defer cancel()
+		_ = c.Delete(ctx, q) // the controller deletes what is left
+	}()
+	if err := await(ctx, c, q); err != nil {
+		return err
+	}
+	if q.Status.Error != "" {
+		return errors.New(q.Status.Error)
+	}
+	return open(key, q.Status.Reply, reply)
+}
+
+// Answered reports whether the controller has written the status of q.
+func Answered(q *v1alpha1.DiagnosticQuery) bool {
+	return len(q.Status.Reply) > 0 || q.Status.Error != ""
+}
+
+// await polls, because permission to watch would reveal the queries of other users.
+func await(ctx context.Context, c client.Client, q *v1alpha1.DiagnosticQuery) (err error) {
+	for pause := minPoll; err == nil && !Answered(q); pause = min(maxPoll, pause*3/2) {
+		select {
+		case <-ctx.Done():
+			err = ctx.Err()
+		case <-time.After(pause):
+			err = c.Get(ctx, client.ObjectKeyFromObject(q), q)
+		}
+	}
+	if errors.Is(err, context.DeadlineExceeded) || apierrors.IsNotFound(err) {
+		return ErrNoReply
+	}
+	return err
+}

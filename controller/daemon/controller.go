@@ -1,0 +1,466 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/version"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/cluster"
+
+	"github.com/mooring-dev/mooring/controller/admission/celrules"
+	"github.com/mooring-dev/mooring/controller/api/crds"
+	"github.com/mooring-dev/mooring/controller/cluster/fleet"
+	"github.com/mooring-dev/mooring/controller/cluster/inventory"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/daemon/wiring"
+	"github.com/mooring-dev/mooring/controller/drills/archive"
+	"github.com/mooring-dev/mooring/controller/drills/experiment"
+	"github.com/mooring-dev/mooring/controller/queries/inspect"
+	"github.com/mooring-dev/mooring/controller/resources/nodepool"
+	"github.com/mooring-dev/mooring/controller/web/server"
+)
+
+const (
+	// workers is the number of concurrent reconciliations per queue. One that waits for a slow agent
+	// must not delay the lease renewals of other faults.
+	workers = 16
+	// eventSource names the controller in events.
+	eventSource = "mooring-controller"
+)
+
+// Options configures a Controller.
+type Options struct {
+	// Config specifies how to reach the API server. New copies it.
+	Config *rest.Config
+	// Namespace contains the controller, its Lease and the agents.
+	Namespace string
+	// Identity names this controller in the Lease.
+	Identity string
+	// LeaderElect enables leader election. Disable it only if no other controller can run.
+	LeaderElect bool
+	// AgentSelector finds the agents' pods by label.
+	AgentSelector string
+	// AgentPort is the port on which agents listen for the controller.
+	AgentPort int
+	// AgentName is the DNS name that an agent's certificate must carry.
+	AgentName string
+	// TLSDir holds tls.crt, tls.key and ca.crt.
+	TLSDir string
+	// NodeTopologies publishes the free resources of the nodes' NUMA zones for schedulers.
+	NodeTopologies bool
+	// RequireVerified rejects a harmful experiment without accept: Damage, unless its engine and operator are verified
+	// to recover from it. Otherwise it only gets a warning.
+	RequireVerified bool
+	// Page is the listener of the web UI, or nil to disable it; see ListenPage.
+	Page net.Listener
+	// Webhook is the listener of the validating webhook, or nil to disable it; see ListenWebhook.
+	Webhook net.Listener
+	// Admission serves the webhook that replaces CEL rules and admission policies before Kubernetes 1.30. It is nil
+	// if the API server enforces them; see ListenWebhook.
+	Admission net.Listener
+	// Users is the listener of the webhook that records users, or nil to disable it; see ListenWebhook.
+	Users net.Listener
+	// MetricsGuard, if set, restricts access to the metrics.
+	MetricsGuard ServerGuard
+	// Extender is the listener of the scheduler extender, or nil to disable it; see ListenExtender.
+	Extender net.Listener
+	// Prometheus is the optional server that evaluates the metric guards of experiments.
+	Prometheus Prometheus
+	// Reports is the location of the optional report archive; see archive.Open.
+	Reports string
+	Log     *slog.Logger
+}
+
+// Prometheus specifies the Prometheus server for experiments with metric guards.
+type Prometheus struct {
+	// URL is empty if there is no server.
+	URL string
+	// TokenFile is an optional file with a bearer token. It is read for each request.
+	TokenFile string
+	// CAFile contains the CA certificates that verify the server. It defaults to the system's CAs.
+	CAFile string
+}
+
+// Controller watches and reconciles Mooring's resources.
+type Controller struct {
+	auditor  *inspect.Auditor
+	opts     Options
+	log      *slog.Logger
+	registry *prometheus.Registry
+	fleet    *fleet.Fleet
+	queues   wiring.Queues
+	r        *wiring.Reconcilers
+	source   *wiring.Source
+	// waits describes what the controller is waiting for. It is empty when the controller is ready.
+	waits atomic.Pointer[string]
+	// leader is the identity of the last known leader.
+	leader atomic.Pointer[string]
+	// reader reads from the cache. It is nil until the cache has synced.
+	reader atomic.Pointer[client.Reader]
+	// unreadable signals that a list could not be decoded.
+	unreadable chan struct{}
+}
+
+// New checks o and returns a Controller that has not contacted anything yet.
+func New(o Options) (*Controller, error) {
+	selector, err := labels.Parse(o.AgentSelector)
+	if err != nil {
+		return nil, fmt.Errorf("agent selector %q: %w", o.AgentSelector, err)
+	}
+	var errs []error
+	for _, f := range []struct{ name, value string }{{"namespace", o.Namespace}, {"identity", o.Identity}, {"agent selector", o.AgentSelector}, {"agent name", o.AgentName}, {"TLS directory", o.TLSDir}} {
+		if f.value == "" {
+			errs = append(errs, fmt.Errorf("the %s is empty", f.name))
+		}
+	}
+	if o.AgentPort < 1 || o.AgentPort > 65535 {
+		errs = append(errs, fmt.Errorf("agent port %d is not a TCP port", o.AgentPort))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	o.Config = rest.CopyConfig(o.Config)
+	o.Config.QPS, o.Config.Burst = 50, 100
+	c := &Controller{opts: o, log: o.Log, registry: prometheus.NewRegistry(), unreadable: make(chan struct{}, 1)}
+	c.wait("the API server")
+	c.queues = wiring.NewQueues()
+	c.fleet = fleet.New(fleet.Options{
+		TLSDir: o.TLSDir, ServerName: o.AgentName, Log: o.Log,
+		OnChange: func(node string) { c.source.Agent(node) }, OnFaults: func(node string) { c.source.Faults(node) },
+	})
+	d := wiring.Dependencies{
+		Kube: &kube.Client{}, Agents: c.fleet, Endpoints: c.fleet.Set, Registry: c.registry, Log: o.Log, Now: time.Now,
+		Place:    inventory.AgentLocation{Namespace: o.Namespace, Selector: selector, Port: o.AgentPort},
+		Identity: o.Identity, KeyFile: filepath.Join(o.TLSDir, "tls.key"), NodeTopologies: o.NodeTopologies,
+		RequireVerified: o.RequireVerified,
+	}
+	if d.Prometheus, err = experiment.NewQuerier(o.Prometheus.URL, o.Prometheus.TokenFile, o.Prometheus.CAFile); err != nil {
+		return nil, err
+	}
+	if o.Reports != "" {
+		if d.Archive, err = archive.Open(o.Reports); err != nil {
+			return nil, fmt.Errorf("report archive: %w", err)
+		}
+	}
+	if d.WebhookPort, err = tcpPort(o.Webhook); err != nil {
+		return nil, fmt.Errorf("webhook: %w", err)
+	}
+	if d.AdmissionPort, err = tcpPort(o.Admission); err != nil {
+		return nil, fmt.Errorf("admission webhook: %w", err)
+	}
+	if d.UsersPort, err = tcpPort(o.Users); err != nil {
+		return nil, fmt.Errorf("webhook that records users: %w", err)
+	}
+	if d.ExtenderPort, err = tcpPort(o.Extender); err != nil {
+		return nil, fmt.Errorf("extender: %w", err)
+	}
+	c.r = wiring.New(d)
+	c.registerDiagnosis()
+	c.registerAudit()
+	c.source = wiring.NewSource(c.r, c.queues)
+	c.r.Liveness.Nodes, c.r.Liveness.Changed = c.fleet, c.source.Verdict
+	c.registry.MustRegister(wiring.NewGauges(c.cached, c.queues.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
+	return c, nil
+}
+
+// tcpPort returns 0 for a nil listener.
+func tcpPort(l net.Listener) (int32, error) {
+	if l == nil {
+		return 0, nil
+	}
+	address, ok := l.Addr().(*net.TCPAddr)
+	if !ok {
+		return 0, fmt.Errorf("%s is not a TCP address, so a Service cannot route to it", l.Addr())
+	}
+	return int32(address.Port), nil
+}
+
+func (c *Controller) wait(what string) { c.waits.Store(&what) }
+
+// Waits describes what the controller is waiting for, or returns "" if it is ready.
+func (c *Controller) Waits() string { return *c.waits.Load() }
+
+func (c *Controller) cached() client.Reader {
+	if r := c.reader.Load(); r != nil {
+		return *r
+	}
+	return nil
+}
+
+// Run serves metrics and health checks on l, and reconciles until ctx ends. It waits for the API server
+// and the CRDs, so an error means invalid settings or a port that is in use.
+func (c *Controller) Run(ctx context.Context, l net.Listener) error {
+	shutdown := ctx
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(shutdown))
+	defer cancel(nil)
+	detach := context.AfterFunc(shutdown, func() { cancel(context.Cause(shutdown)) })
+	defer detach()
+	defer c.queues.ShutDown()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() {
+		if err := c.serveHTTP(ctx, l); err != nil {
+			cancel(fmt.Errorf("serve metrics: %w", err))
+		}
+	})
+	defer cancel(nil) // must run before wg.Wait
+	if c.opts.Page != nil {
+		site, err := server.NewServer(c.opts.Config, c.r.Kube, c.fleet, c.r.Inventory, c.r.Liveness, c.currentLeader, c.opts.Namespace, c.log)
+		if err != nil {
+			return err
+		}
+		site.Audit = c.auditor.Audit
+		wg.Go(func() {
+			if err := site.Serve(ctx, c.opts.Page); err != nil {
+				cancel(fmt.Errorf("serve the web UI: %w", err))
+			}
+		})
+	}
+	if c.opts.Webhook != nil {
+		wg.Go(func() {
+			if err := c.r.ServeWebhook(ctx, c.opts.Webhook); err != nil {
+				cancel(fmt.Errorf("serve the webhook: %w", err))
+			}
+		})
+	}
+	if c.opts.Admission != nil {
+		if err := celrules.Compile(); err != nil {
+			return err
+		}
+		wg.Go(func() {
+			if err := c.r.ServeAdmission(ctx, c.opts.Admission); err != nil {
+				cancel(fmt.Errorf("serve the admission webhook: %w", err))
+			}
+		})
+	}
+	if c.opts.Users != nil {
+		wg.Go(func() {
+			if err := c.r.ServeUsers(ctx, c.opts.Users); err != nil {
+				cancel(fmt.Errorf("serve the webhook that records users: %w", err))
+			}
+		})
+	}
+	if c.opts.Extender != nil {
+		wg.Go(func() {
+			h := c.r.Extender.Handler(func() bool { return c.cached() != nil })
+			if err := wiring.ServeOn(ctx, c.opts.Extender, h); err != nil {
+				cancel(fmt.Errorf("serve the extender: %w", err))
+			}
+		})
+	}
+	if !c.awaitKinds(ctx) {
+		return exitError(ctx)
+	}
+	server := c.awaitVersion(ctx)
+	if server == nil {
+		return exitError(ctx)
+	}
+	cl, err := c.newCluster(ctx, server)
+	if err != nil {
+		return err
+	}
+	wg.Go(func() { c.repairLoop(ctx) })
+	if !c.subscribe(ctx, cl) {
+		return exitError(ctx)
+	}
+	wg.Go(func() {
+		if err := cl.Start(ctx); err != nil {
+			cancel(fmt.Errorf("watch the API server: %w", err))
+		}
+	})
+	if !c.awaitCache(ctx, cl) {
+		return exitError(ctx)
+	}
+	c.wait("")
+	wg.Go(func() { crds.NewChecker(c.r.Kube.Live, c.registry, c.log).Run(ctx) })
+	c.log.Info("controller ready", "component", "controller", "identity", c.opts.Identity, "namespace", c.opts.Namespace)
+	detach() // a leader serves its webhooks until it has handed over
+	if err := c.electUntil(ctx, shutdown); err != nil {
+		return err
+	}
+	cancel(context.Cause(shutdown))
+	return exitError(ctx)
+}
+
+// currentLeader returns the last known leader, and whether that is this controller.
+func (c *Controller) currentLeader() (name string, self bool) {
+	if known := c.leader.Load(); known != nil {
+		name = *known
+	}
+	return name, c.source.Leading.Load()
+}
+
+// exitError returns the error that ended ctx, or nil after an ordinary cancellation.
+func exitError(ctx context.Context) error {
+	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return nil
+}
+
+// newCluster creates the cache and the client.
+func (c *Controller) newCluster(ctx context.Context, server *version.Version) (cluster.Cluster, error) {
+	config, before119 := rest.CopyConfig(c.opts.Config), server.LessThan(version.MajorMinor(1, 19))
+	if c.r.Enforcer != nil {
+		config.Wrap(c.r.Enforcer.Transport)
+	}
+	cl, err := cluster.New(config, func(o *cluster.Options) {
+		o.Scheme, o.Cache = wiring.NewScheme(), wiring.CacheOptions()
+		o.Cache.DefaultWatchErrorHandler = c.onWatchError
+		if before119 {
+			o.Cache.NewInformer = newListingInformer
+		}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("create client: %w", err)
+	}
+	recorder := events.EventRecorder(cl.GetEventRecorder(eventSource))
+	if before119 {
+		if recorder, err = c.coreEventRecorder(ctx, cl.GetScheme()); err != nil {
+			return nil, err
+		}
+	}
+	*c.r.Kube = kube.Client{
+		Client: cl.GetClient(), Live: cl.GetAPIReader(), Events: recorder, UseEndpoints: c.r.Enforcer != nil,
+		WebhooksNeedEndpoints: server.LessThan(version.MajorMinor(1, 34)), BeforeWrite: c.r.Kube.BeforeWrite,
+	}
+	return cl, nil
+}
+
+// subscribe sets up the cache's indexes and event handlers. It retries until it succeeds, because the
+// setup needs API discovery.
+func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
+	indexed := false
+	return c.retry(ctx, "set up the cache", func() error {
+		if !indexed {
+			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, kube.PodsByNode, wiring.NodeOf); err != nil {
+				return err
+			}
+			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, nodepool.PodsByDestination, nodepool.Destination); err != nil {
+				return err
+			}
+			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, kube.PodsByAddress, kube.AddressesOf); err != nil {
+				return err
+			}
+			indexed = true
+		}
+		return c.source.Register(ctx, cl.GetCache())
+	})
+}
+
+// awaitCache waits for the initial cache sync. Before that, a pod that is not cached yet would appear to
+// be deleted.
+func (c *Controller) awaitCache(ctx context.Context, cl cluster.Cluster) bool {
+	c.wait("the initial cache sync with the API server")
+	for ctx.Err() == nil {
+		some, cancel := context.WithTimeout(ctx, waitLogInterval)
+		synced := cl.GetCache().WaitForCacheSync(some)
+		cancel()
+		if synced {
+			reader := client.Reader(cl.GetClient())
+			c.reader.Store(&reader)
+			return true
+		}
+		if ctx.Err() == nil {
+			c.log.Warn("still waiting for the initial cache sync; check for a slow API server, missing controller permissions or an object that cannot be decoded", "component", "controller")
+		}
+	}
+	return false
+}
+
+// lead reconciles with the given fencing epoch until ctx ends. It returns after all workers have
+// stopped.
+func (c *Controller) lead(ctx context.Context, epoch uint64) {
+	c.log.Info("leading", "component", "controller", "epoch", epoch)
+	c.r.Metrics.Leader.Set(1)
+	c.r.Metrics.Epoch.Set(float64(epoch))
+	c.source.Leading.Store(true)
+	c.r.StartTerm()
+	c.r.CatchUp(ctx)
+	c.fleet.First(c.r.NodesUnderFault(ctx))
+	c.fleet.SetEpoch(epoch)
+	if err := c.r.FindAgents(ctx); err != nil {
+		c.log.Error("failed to list agents", "component", "controller", "err", err)
+	}
+	if err := c.r.Term.FindResumed(ctx, c.r.Kube.Live); err != nil {
+		c.log.Error("failed to list the experiments and workflows that were resumed while no controller was running", "component", "controller", "err", err)
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() { c.answerQueries(ctx) })
+	wg.Go(func() { c.compareShards(ctx) })
+	wg.Go(func() { wait.UntilWithContext(ctx, c.r.MarkOriginals, wiring.MarkInterval) })
+	wg.Go(func() { c.r.Inspector.Export(ctx) })
+	for range workers {
+		for _, q := range c.queues.All() {
+			wg.Go(func() { c.work(ctx, q) })
+		}
+	}
+	if err := c.source.EnqueueAll(ctx); err != nil {
+		c.log.Error("failed to list resources", "component", "controller", "err", err)
+	}
+	<-ctx.Done()
+	c.source.Leading.Store(false)
+	c.queues.Wake(workers)
+	wg.Wait()
+	c.r.Term.ObserveLeader(time.Now())
+	c.fleet.SetEpoch(0)
+	c.r.Metrics.Leader.Set(0)
+	c.r.Metrics.Epoch.Set(0)
+	c.r.Topology.ResetTerm()
+	c.log.Info("leadership ended", "component", "controller")
+}
+
+// work reconciles the keys of a queue until ctx ends.
+func (c *Controller) work(ctx context.Context, q wiring.Queue) {
+	for ctx.Err() == nil {
+		k, down := q.Get()
+		if down {
+			return
+		}
+		if ctx.Err() == nil && k.Kind != "" {
+			c.process(ctx, q, k)
+		} else {
+			q.Forget(k)
+		}
+		q.Done(k)
+	}
+}
+
+// process reconciles one key and requeues it if necessary.
+func (c *Controller) process(ctx context.Context, q wiring.Queue, k wiring.Key) {
+	startedAt := time.Now()
+	after, err := c.r.Attempt(ctx, k)
+	if apierrors.IsConflict(err) {
+		// The object has changed since it was read. This does not count as an error.
+		c.r.Metrics.Observe(k.Kind, time.Since(startedAt), nil)
+		q.AddRateLimited(k)
+		return
+	}
+	c.r.Metrics.Observe(k.Kind, time.Since(startedAt), err)
+	if err != nil {
+		if ctx.Err() == nil {
+			c.log.Error("reconcile failed, will retry", "component", "controller", "kind", string(k.Kind), "name", k.Object().String(), "err", err)
+		}
+		q.AddRateLimited(k)
+		return
+	}
+	q.Forget(k)
+	if after > 0 {
+		q.AddAfter(k, after)
+	}
+}

@@ -1,0 +1,48 @@
+package daemon
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/daemon/wiring"
+	"github.com/mooring-dev/mooring/controller/queries/diagnosis"
+	"github.com/mooring-dev/mooring/controller/queries/responder"
+	"github.com/mooring-dev/mooring/controller/web/server"
+)
+
+// answerQueries answers DiagnosticQueries until ctx ends.
+func (c *Controller) answerQueries(ctx context.Context) {
+	// Discovery cannot be canceled, so it could delay the end of the leader's term.
+	mapper := meta.NewDefaultRESTMapper(nil)
+	mapper.Add(v1alpha1.GroupVersion().WithKind("DiagnosticQuery"), meta.RESTScopeNamespace)
+	own, err := client.NewWithWatch(c.opts.Config, client.Options{Scheme: wiring.NewScheme(), Mapper: mapper})
+	if err != nil {
+		c.log.Error("cannot create the client for DiagnosticQueries", "component", "query", "err", err)
+		return
+	}
+	r := responder.Responder{Client: own, Handlers: c.r.Queries, Namespace: c.opts.Namespace, Log: c.log}
+	r.Run(ctx)
+}
+
+func (c *Controller) registerDiagnosis() {
+	service := diagnosis.Service{Inventory: c.r.Inventory, Agents: c.fleet}
+	for _, t := range []v1alpha1.QueryType{
+		v1alpha1.QueryTop, v1alpha1.QuerySessions, v1alpha1.QueryDiagnose, v1alpha1.QueryIncidents, v1alpha1.QueryPlan,
+	} {
+		c.r.Queries[t] = service.Handle
+	}
+	c.r.Queries[v1alpha1.QueryRecords] = service.HandleRecords
+	c.r.Queries[v1alpha1.QueryMetrics] = c.answerMetrics
+	pages := server.Reader{Kube: c.r.Kube, Agents: c.fleet, Inventory: c.r.Inventory, Liveness: c.r.Liveness}
+	c.r.Queries[v1alpha1.QueryFleet], c.r.Queries[v1alpha1.QueryPeriod] = pages.Answer, pages.Answer
+	c.r.Queries[v1alpha1.QueryDatabase] = pages.Answer
+}
+
+// compareShards runs until ctx ends.
+func (c *Controller) compareShards(ctx context.Context) {
+	comparer := diagnosis.Comparer{Inventory: c.r.Inventory, Agents: c.fleet, Log: c.log}
+	comparer.Run(ctx)
+}

@@ -1,0 +1,100 @@
+package wiring
+
+import (
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+)
+
+// NewScheme returns a scheme with the types that the controller reads and writes.
+func NewScheme() *runtime.Scheme {
+	s := runtime.NewScheme()
+	utilruntime.Must(corev1.AddToScheme(s))
+	utilruntime.Must(policyv1.AddToScheme(s))
+	utilruntime.Must(storagev1.AddToScheme(s))
+	utilruntime.Must(v1alpha1.AddToScheme(s))
+	// The webhook needs these types.
+	utilruntime.Must(admissionregistrationv1.AddToScheme(s))
+	utilruntime.Must(authorizationv1.AddToScheme(s))
+	utilruntime.Must(coordinationv1.AddToScheme(s))
+	utilruntime.Must(discoveryv1.AddToScheme(s))
+	return s
+}
+
+// CacheOptions makes the cache store only the pod fields that the controller reads. Whole pods would use
+// too much memory in a large cluster.
+func CacheOptions() cache.Options {
+	// The controller never modifies a cached pod, so the cache need not copy pods.
+	noCopy := true
+	return cache.Options{
+		DefaultTransform: cache.TransformStripManagedFields(),
+		ByObject:         map[client.Object]cache.ByObject{&corev1.Pod{}: {Transform: Strip, UnsafeDisableDeepCopy: &noCopy}},
+	}
+}
+
+// Strip reduces a pod to its identity, location and readiness before it is cached. A resize reads the
+// containers from the API server instead. An unready pod keeps its containers' resources, because its
+// agent may not have found it yet. Autoscaling needs pending resizes and OOM kills, and diagnose the last exit.
+func Strip(o any) (any, error) {
+	pod, ok := o.(*corev1.Pod)
+	if !ok {
+		return o, nil
+	}
+	out := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID, ResourceVersion: pod.ResourceVersion, Generation: pod.Generation,
+			Labels: pod.Labels, CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
+			OwnerReferences: pod.OwnerReferences,
+		},
+		Spec: corev1.PodSpec{NodeName: pod.Spec.NodeName, HostNetwork: pod.Spec.HostNetwork},
+		Status: corev1.PodStatus{
+			Phase: pod.Status.Phase, PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs, StartTime: pod.Status.StartTime,
+			NominatedNodeName: pod.Status.NominatedNodeName, QOSClass: pod.Status.QOSClass,
+		},
+	}
+	if networks, ok := pod.Annotations[kube.NetworkStatusAnnotation]; ok {
+		out.Annotations = map[string]string{kube.NetworkStatusAnnotation: networks}
+	}
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodReady {
+			out.Status.Conditions = []corev1.PodCondition{{Type: c.Type, Status: c.Status, LastTransitionTime: c.LastTransitionTime}}
+		}
+	}
+	if len(out.Status.Conditions) == 0 || out.Status.Conditions[0].Status != corev1.ConditionTrue {
+		for _, c := range pod.Spec.Containers {
+			out.Spec.Containers = append(out.Spec.Containers, corev1.Container{Name: c.Name, Resources: c.Resources})
+		}
+	}
+	if c := kube.PendingResize(pod); c != nil {
+		out.Status.Conditions = append(out.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
+	}
+	for _, s := range pod.Status.ContainerStatuses {
+		if s.LastTerminationState.Terminated != nil || s.State.Terminated != nil && pod.Status.Phase != corev1.PodSucceeded {
+			out.Status.ContainerStatuses = append(out.Status.ContainerStatuses, corev1.ContainerStatus{
+				Name: s.Name, RestartCount: s.RestartCount, State: s.State, LastTerminationState: s.LastTerminationState,
+			})
+		}
+	}
+	return out, nil
+}
+
+// NodeOf computes the index kube.PodsByNode.
+func NodeOf(o client.Object) []string {
+	pod, ok := o.(*corev1.Pod)
+	if !ok || pod.Spec.NodeName == "" {
+		return nil
+	}
+	return []string{pod.Spec.NodeName}
+}

@@ -1,0 +1,363 @@
+package wiring
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	toolscache "k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/inventory"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
+	"github.com/mooring-dev/mooring/controller/policy"
+	"github.com/mooring-dev/mooring/controller/resources/autoscale"
+)
+
+// Source converts events to keys. It only reads the cache. An unnecessary key is harmless, because its
+// reconciliation finds nothing to do.
+type Source struct {
+	r   *Reconcilers
+	add interface{ Add(Key) }
+	// Leading is true while workers process the queues. Events are dropped otherwise, because a new
+	// leader enqueues all objects.
+	Leading atomic.Bool
+}
+
+// NewSource returns a Source that adds keys to a queue once Leading is set.
+func NewSource(r *Reconcilers, add interface{ Add(Key) }) *Source { return &Source{r: r, add: add} }
+
+// watched returns an object of each type that is watched.
+func watched() []client.Object {
+	return []client.Object{&corev1.Pod{}, &corev1.Service{}, &v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}, kube.NodeMetadata()}
+}
+
+// Register subscribes to the events of a cache.
+func (s *Source) Register(ctx context.Context, c cache.Cache) error {
+	for _, o := range watched() {
+		informer, err := c.GetInformer(ctx, o)
+		if err != nil {
+			return err
+		}
+		_, err = informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
+			AddFunc:    func(o any) { s.Event(nil, o) },
+			UpdateFunc: func(old, new any) { s.Event(old, new) },
+			DeleteFunc: func(o any) {
+				if gone, ok := o.(toolscache.DeletedFinalStateUnknown); ok {
+					o = gone.Obj
+				}
+				s.Event(o, nil)
+			},
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Event handles an object that was created (old is nil), updated or deleted (new is nil).
+func (s *Source) Event(old, new any) {
+	leading := s.Leading.Load()
+	if h := &s.r.Handover; leading || h.Started.Load() && !h.Replaced.Load() {
+		s.r.Observe(old, new)
+	}
+	if pod, ok := old.(*corev1.Pod); ok && new == nil {
+		s.r.Inventory.PodDeleted(pod, time.Now())
+	}
+	if !leading {
+		return
+	}
+	o := new
+	if o == nil {
+		o = old
+	}
+	switch o := o.(type) {
+	case *corev1.Pod:
+		was, _ := old.(*corev1.Pod)
+		s.pod(was, o, new == nil)
+	case *corev1.Service:
+		s.policiesIn(o.Namespace)
+	case *v1alpha1.DatabasePolicy:
+		was, _ := old.(*v1alpha1.DatabasePolicy)
+		s.policy(was, o, new == nil)
+	case *v1alpha1.ChaosExperiment:
+		s.add.Add(keyOf(KindChaos, o))
+		s.owner(o)
+		if new == nil {
+			s.r.Experiments.Forget(o)
+		}
+		if was, ok := old.(*v1alpha1.ChaosExperiment); ok && (new == nil || len(o.Status.Targets) == 0 || lifecycle.Finished(o.Status.Phase) && !lifecycle.Finished(was.Status.Phase)) {
+			for i := range was.Status.Targets { // a force-deleted experiment can leave orphaned faults
+				s.add.Add(Key{Kind: KindNode, Name: was.Status.Targets[i].Node})
+			}
+		}
+	case *v1alpha1.ChaosSchedule:
+		s.add.Add(keyOf(KindSchedule, o))
+	case *v1alpha1.ChaosWorkflow:
+		s.add.Add(keyOf(KindWorkflow, o))
+		s.owner(o)
+	case *v1alpha1.InstanceResize:
+		s.add.Add(keyOf(KindResize, o))
+		if lifecycle.ResizeApplied(o) { // a manual resize also sets the desired size
+			s.add.Add(Key{KindAutoscale, o.Namespace, o.Spec.Target.Policy})
+		}
+		s.owner(o)
+	case *v1alpha1.MooringConfig:
+		s.add.Add(keyOf(KindConfig, o))
+		if was, ok := old.(*v1alpha1.MooringConfig); !ok || new == nil || was.Spec.Chaos.Halt != o.Spec.Chaos.Halt {
+			s.throttlingNodes()
+		}
+	case *v1alpha1.NodePool:
+		if was, ok := old.(*v1alpha1.NodePool); !ok || new == nil || was.Generation != o.Generation {
+			s.pools(o.Name)
+			s.allNodes()
+		}
+	case *metav1.PartialObjectMetadata:
+		if was, ok := old.(*metav1.PartialObjectMetadata); !ok || new == nil || !maps.Equal(was.Labels, o.Labels) {
+			s.pools()
+			s.add.Add(Key{Kind: KindNode, Name: o.Name})
+		}
+	}
+}
+
+// owner enqueues the schedule, workflow or policy that owns an object.
+func (s *Source) owner(o client.Object) {
+	by := metav1.GetControllerOf(o)
+	if by == nil {
+		return
+	}
+	switch by.Kind {
+	case "ChaosSchedule":
+		s.add.Add(Key{KindSchedule, o.GetNamespace(), by.Name})
+	case "ChaosWorkflow":
+		s.add.Add(Key{KindWorkflow, o.GetNamespace(), by.Name})
+	case "DatabasePolicy":
+		s.add.Add(Key{KindAutoscale, o.GetNamespace(), by.Name})
+	}
+}
+
+// pools enqueues all node pools. It also enqueues the named ones, which may have been deleted.
+func (s *Source) pools(names ...string) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	var all v1alpha1.NodePoolList
+	if s.r.Kube.List(ctx, &all) != nil {
+		return // the cache has not started; its initial events will follow
+	}
+	for i := range all.Items {
+		names = append(names, all.Items[i].Name)
+	}
+	for _, n := range names {
+		s.add.Add(Key{Kind: KindPool, Name: n})
+	}
+}
+
+// throttlingNodes enqueues the nodes if any pool throttles neighbors, because the kill switch changes their policy.
+func (s *Source) throttlingNodes() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	var all v1alpha1.NodePoolList
+	throttles := func(p v1alpha1.NodePool) bool { return inventory.PoolIsolation(&p).GetThrottle() }
+	if s.r.Kube.List(ctx, &all, kube.NoCopy) == nil && slices.ContainsFunc(all.Items, throttles) {
+		s.allNodes()
+	}
+}
+
+// allNodes enqueues every node that has an agent.
+func (s *Source) allNodes() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	nodes, _ := s.r.Inventory.AgentNodes(ctx, nil) // it fails only before the cache has started
+	for _, node := range nodes {
+		s.add.Add(Key{Kind: KindNode, Name: node})
+	}
+}
+
+// pod handles an event of any pod, including the agents' pods.
+func (s *Source) pod(was, is *corev1.Pod, gone bool) {
+	if s.r.Place.Matches(is) {
+		s.add.Add(Key{Kind: KindAgents})
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	all, err := s.r.Inventory.Policies(ctx, is.Namespace, kube.NoCopy)
+	if err != nil {
+		return // the cache has not started; its initial events will follow
+	}
+	if policy.IsGateway(all, is) {
+		s.policiesIn(is.Namespace)
+	}
+	matched := false
+	for i := range all {
+		p := &all[i]
+		if inventory.Matches(p, is) || was != nil && inventory.Matches(p, was) || gone {
+			matched = true
+			if autoscale.Configured(p) && !gone {
+				s.add.Add(keyOf(KindAutoscale, p))
+			}
+			s.add.Add(keyOf(KindPolicy, p))
+		}
+	}
+	// The agent hides the texts of any pod until it has heard of it.
+	arrived := was == nil || was.Spec.NodeName == "" || was.UID != is.UID || !maps.Equal(was.Labels, is.Labels)
+	if is.Spec.NodeName != "" && (matched || arrived) {
+		s.add.Add(Key{Kind: KindNode, Name: is.Spec.NodeName})
+	}
+	if matched {
+		s.resizes(ctx, is, true)
+	}
+}
+
+// policy handles an event of a policy. It enqueues all policies of the namespace, which may conflict
+// with it, and all nodes, which may run its pods.
+func (s *Source) policy(was, is *v1alpha1.DatabasePolicy, gone bool) {
+	if was != nil && !gone && was.Generation == is.Generation && was.UID == is.UID {
+		return
+	}
+	s.add.Add(keyOf(KindPolicy, is))
+	if autoscale.Configured(is) || was != nil && autoscale.Configured(was) {
+		s.add.Add(keyOf(KindAutoscale, is))
+	}
+	s.policiesIn(is.Namespace)
+	s.allNodes()
+}
+
+// policiesIn enqueues the policies of a namespace.
+func (s *Source) policiesIn(namespace string) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+
+	all, _ := s.r.Inventory.Policies(ctx, namespace, kube.NoCopy) // it fails only before the cache has started
+	for i := range all {
+		s.add.Add(keyOf(KindPolicy, &all[i]))
+	}
+}
+
+// Agent handles a change in the status or the connection of a node's agent.
+func (s *Source) Agent(node string) {
+	if !s.Leading.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	s.add.Add(Key{Kind: KindNode, Name: node})
+	var pods corev1.PodList
+	if err := s.r.Kube.List(ctx, &pods, client.MatchingFields{kube.PodsByNode: node}, kube.NoCopy); err != nil {
+		return
+	}
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		all, err := s.r.Inventory.Policies(ctx, pod.Namespace, kube.NoCopy)
+		if err != nil {
+			return
+		}
+		for p := range all {
+			if inventory.Matches(&all[p], pod) {
+				if autoscale.Scales(&all[p]) {
+					s.add.Add(keyOf(KindAutoscale, &all[p]))
+				}
+				s.add.Add(keyOf(KindPolicy, &all[p]))
+				s.resizes(ctx, pod, false)
+			}
+		}
+	}
+	s.experiments(ctx, node)
+}
+
+// Verdict handles a change in the state of a policy's member. Experiments and resizes poll that state.
+func (s *Source) Verdict(policy types.NamespacedName) {
+	if s.Leading.Load() {
+		s.add.Add(Key{KindPolicy, policy.Namespace, policy.Name})
+	}
+}
+
+// Faults handles a status in which only faults have changed. It enqueues no policies: the kill switch
+// can cause thousands of such changes, and each would rebuild a policy's whole status.
+func (s *Source) Faults(node string) {
+	if !s.Leading.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	s.add.Add(Key{Kind: KindNode, Name: node})
+	s.experiments(ctx, node)
+}
+
+// experiments enqueues the experiments that have a fault on a node or were just created. Those that have
+// waited longer poll instead. It also enqueues the kill switch if that is on and the node has an active
+// fault.
+func (s *Source) experiments(ctx context.Context, node string) {
+	if c, err := kube.ChaosConfig(ctx, s.r.Kube); err == nil && c.Halt {
+		now, err := s.r.Inventory.StatusOf(node)
+		if err == nil && slices.ContainsFunc(now.GetFaults(), func(f *agentpb.Fault) bool { return f.GetPhase() == "active" }) {
+			s.add.Add(Key{Kind: KindConfig, Name: v1alpha1.ConfigName})
+		}
+	}
+	var list v1alpha1.ChaosExperimentList
+	if s.r.Kube.List(ctx, &list, kube.NoCopy) != nil {
+		return
+	}
+	for i := range list.Items {
+		e := &list.Items[i]
+		here := slices.ContainsFunc(e.Status.Targets, func(t v1alpha1.ChaosTargetStatus) bool { return t.Node == node })
+		if !lifecycle.Finished(e.Status.Phase) && (here || !lifecycle.Admitted(e) && s.r.Term.Waited(e.CreationTimestamp.Time) <= lifecycle.StartGrace) {
+			s.add.Add(keyOf(KindChaos, e))
+		}
+	}
+}
+
+// resizes enqueues the resizes that target a pod or wait to start in its namespace. If includeRecreated
+// is true, it includes finished resizes whose target was replaced by this pod.
+func (s *Source) resizes(ctx context.Context, pod *corev1.Pod, includeRecreated bool) {
+	var list v1alpha1.InstanceResizeList
+	if s.r.Kube.List(ctx, &list, client.InNamespace(pod.Namespace), kube.NoCopy) != nil {
+		return
+	}
+	for i := range list.Items {
+		z := &list.Items[i]
+		at := slices.IndexFunc(z.Status.Targets, func(t v1alpha1.ResizeTargetStatus) bool { return t.Pod == pod.Name })
+		due := at >= 0 || len(z.Status.Targets) == 0
+		if lifecycle.ResizeFinished(z.Status.Phase) {
+			due = includeRecreated && at >= 0 && z.Status.Targets[at].UID != string(pod.UID)
+		}
+		if due {
+			s.add.Add(keyOf(KindResize, z))
+		}
+	}
+}
+
+// EnqueueAll enqueues all objects at the start of a leadership term.
+func (s *Source) EnqueueAll(ctx context.Context) error {
+	s.add.Add(Key{Kind: KindAgents})
+	s.add.Add(Key{Kind: KindConfig, Name: v1alpha1.ConfigName})
+	s.pools()
+	for _, optional := range []Kind{KindUsers, KindTopology, KindWebhook, KindAdmission, KindExtender} {
+		if s.r.byKind[optional] != nil {
+			s.add.Add(Key{Kind: optional})
+		}
+	}
+	add := func(k Kind, list client.ObjectList) error {
+		return errors.Join(s.r.Kube.List(ctx, list), meta.EachListItem(list, func(o runtime.Object) error {
+			s.add.Add(keyOf(k, o.(client.Object)))
+			return nil
+		}))
+	}
+	return errors.Join(
+		add(KindWorkflow, &v1alpha1.ChaosWorkflowList{}), add(KindSchedule, &v1alpha1.ChaosScheduleList{}),
+		add(KindPolicy, &v1alpha1.DatabasePolicyList{}), add(KindChaos, &v1alpha1.ChaosExperimentList{}),
+		add(KindResize, &v1alpha1.InstanceResizeList{}), add(KindAutoscale, &v1alpha1.DatabasePolicyList{}),
+	)
+}

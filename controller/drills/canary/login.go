@@ -1,0 +1,76 @@
+package canary
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+// login is what a session needs besides an address.
+type login struct {
+	username, password string
+	// sentinelPassword is empty if the Sentinels accept the same login or need none.
+	sentinelPassword string
+	database         string
+	tls              *tls.Config
+	// tlsOptional allows plain text if a server does not offer TLS.
+	tlsOptional bool
+	// experiment is the UID under which the data is stored.
+	experiment string
+	// hashTag puts the keys into a slot of the shard under test in Redis Cluster.
+	hashTag string
+}
+
+func newLogin(e *v1alpha1.ChaosExperiment, secret *corev1.Secret) (*login, error) {
+	for _, key := range []string{"username", "password"} {
+		if _, ok := secret.Data[key]; !ok {
+			return nil, fmt.Errorf("the Secret %q has no key %q: add it", secret.Name, key)
+		}
+	}
+	l := &login{
+		username: string(secret.Data["username"]), password: string(secret.Data["password"]),
+		sentinelPassword: string(secret.Data["sentinelPassword"]),
+		database:         cmp.Or(e.Spec.Canary.Database, table), experiment: string(e.UID),
+	}
+	switch e.Spec.Canary.TLS {
+	case "", v1alpha1.ProbeTLSPrefer:
+		l.tlsOptional = true
+		fallthrough
+	case v1alpha1.ProbeTLSRequire:
+		l.tls = &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}
+	case v1alpha1.ProbeTLSVerifyCA:
+		roots := x509.NewCertPool()
+		if !roots.AppendCertsFromPEM(secret.Data["ca.crt"]) {
+			return nil, fmt.Errorf("the Secret %q has no certificate in the key ca.crt: add the server's CA", secret.Name)
+		}
+		l.tls = verifyCA(roots)
+	}
+	return l, nil
+}
+
+// verifyCA verifies the chain but not the name, because certificates do not list the addresses of pods.
+func verifyCA(roots *x509.CertPool) *tls.Config {
+	return &tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		InsecureSkipVerify: true,
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if len(s.PeerCertificates) == 0 {
+				return errors.New("the server sent no certificate")
+			}
+			options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+			for _, c := range s.PeerCertificates[1:] {
+				options.Intermediates.AddCert(c)
+			}
+			if _, err := s.PeerCertificates[0].Verify(options); err != nil {
+				return deniedf("verify the server's certificate against ca.crt: %w", err)
+			}
+			return nil
+		},
+	}
+}

@@ -1,0 +1,266 @@
+package policy
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/inventory"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+)
+
+// Declarations returns everything that a node's agent is to apply: its instances and the thresholds of its pool.
+func (sy *Syncer) Declarations(ctx context.Context, node string) (*agentpb.Policy, error) {
+	var pods corev1.PodList
+	if err := sy.kube.List(ctx, &pods, client.MatchingFields{kube.PodsByNode: node}); err != nil {
+		return nil, fmt.Errorf("list pods of node %q: %w", node, err)
+	}
+	policies := map[string][]v1alpha1.DatabasePolicy{}
+	out := &agentpb.Policy{}
+	byPod := map[string]*v1alpha1.DatabasePolicy{}
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		all, known := policies[pod.Namespace]
+		if !known {
+			var err error
+			if all, err = sy.inventory.Policies(ctx, pod.Namespace, kube.NoCopy); err != nil {
+				return nil, err
+			}
+			policies[pod.Namespace] = all
+		}
+		if p := inventory.PolicyOf(all, pod); p != nil {
+			out.Instances = append(out.Instances, declared(p, pod))
+			byPod[string(pod.UID)] = p
+		} else {
+			addUndeclared(out, all, pod)
+		}
+	}
+	slices.Sort(out.UnmatchedPods)
+	slices.SortFunc(out.Conflicts, func(a, b *agentpb.PodPolicies) int { return cmp.Compare(a.GetPodUid(), b.GetPodUid()) })
+	slices.SortFunc(out.Instances, func(a, b *agentpb.Declared) int {
+		return cmp.Or(cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetPod(), b.GetPod()))
+	})
+	var err error
+	if out.Lines, err = sy.thresholdsOf(ctx, node); err != nil {
+		return nil, err
+	}
+	if out.Isolation, err = sy.isolationOf(ctx, node, byPod); err != nil {
+		return nil, err
+	}
+	if out.Gateways, err = sy.gatewayTexts(ctx, pods.Items, policies, byPod); err != nil {
+		return nil, err
+	}
+	out.Digest = digest(out)
+	return out, nil
+}
+
+// thresholdsOf returns the thresholds of a node's pool, or nil.
+func (sy *Syncer) thresholdsOf(ctx context.Context, node string) (*agentpb.Lines, error) {
+	pool, err := sy.inventory.PoolOf(ctx, node)
+	if pool == nil {
+		return nil, err
+	}
+	return inventory.PoolThresholds(pool), nil
+}
+
+func declared(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) *agentpb.Declared {
+	m := inventory.NewMember(p, pod)
+	var directories []*agentpb.Directory
+	for _, d := range p.Spec.Directories {
+		directories = append(directories, &agentpb.Directory{Name: d.Name, Path: d.Path})
+	}
+	gateway := cmp.Or(p.Spec.Gateway, &v1alpha1.GatewaySpec{})
+	return &agentpb.Declared{
+		Namespace: pod.Namespace, Pod: pod.Name, PodUid: string(pod.UID),
+		Container: p.Spec.Container, Engine: string(p.Spec.Engine),
+		Cluster: m.Cluster, Role: string(m.Role),
+		Alerting:  alertingOf(p),
+		Autoscale: autoscaleOf(p),
+		Policy:    p.Namespace + "/" + p.Name, Numa: inventory.Placement(p), Cores: coresOf(p), Bursty: p.Spec.Access == v1alpha1.AccessBursty,
+		Directories: directories, Probe: probeOf(p), Statements: statementsOf(p.Spec.Statements),
+		Limits: inventory.Limits(p), Sessions: sessionsOf(p.Spec.Sessions), FindingRules: findingRulesOf(p),
+		GatewayExecutable: gateway.Executable, GatewayPort: uint32(gateway.Port), Inspection: inspectionOf(p, pod),
+	}
+}
+
+func probeOf(p *v1alpha1.DatabasePolicy) *agentpb.ActiveProbeSpec {
+	in := p.Spec.Probe
+	if in == nil {
+		return nil
+	}
+	out := &agentpb.ActiveProbeSpec{
+		SocketUser: in.SocketUser, Read: durationpb.New(in.Read.Period.Duration), Database: in.Database,
+		Write: "off", Tls: "disable", Plans: in.Plans, Inspect: in.Inspect,
+	}
+	if in.SecretRef != nil {
+		out.Secret = in.SecretRef.Name
+	}
+	if in.Write.Mode == v1alpha1.ProbeWriteReplicated {
+		out.Write, out.WritePeriod = "replicated", durationpb.New(in.Write.Period.Duration)
+	}
+	if in.TLS == v1alpha1.ProbeTLSVerifyCA {
+		out.Tls = "verify-ca"
+	}
+	return out
+}
+
+func coresOf(p *v1alpha1.DatabasePolicy) string {
+	switch p.Spec.Cores {
+	case v1alpha1.CoresOwn:
+		return "own"
+	case v1alpha1.CoresOneThread:
+		return "one-thread"
+	}
+	return ""
+}
+
+// digest identifies the content of a policy. Its instances must be sorted. Hash a new field only if it
+// is set, so that existing policies keep their digests after an upgrade.
+func digest(p *agentpb.Policy) string {
+	h := sha256.New()
+	e := json.NewEncoder(h)
+	if l := p.GetLines(); l != nil {
+		_ = e.Encode([]any{l.GetNodePool(), l.GetClass(), l.GetCpuOvercommit(), l.GetCpu(), l.GetMemory()})
+		if l.GetRebalance() {
+			_ = e.Encode("rebalance")
+		}
+	}
+	if rules := p.GetIsolation(); rules != nil {
+		_ = e.Encode(rules)
+	}
+	for _, g := range p.GetGateways() {
+		_ = e.Encode(g)
+	}
+	for _, c := range p.GetConflicts() {
+		_ = e.Encode(c)
+	}
+	for _, d := range p.GetInstances() {
+		if limits := d.GetLimits(); limits != nil {
+			_ = e.Encode(limits)
+		}
+		if sessions := d.GetSessions(); sessions != nil {
+			_ = e.Encode(sessions)
+		}
+		if rules := d.GetFindingRules(); len(rules) > 0 {
+			_ = e.Encode(rules)
+		}
+		if inspection := d.GetInspection(); inspection != nil {
+			_ = e.Encode(inspection)
+		}
+		if thresholds := d.GetAlerting().GetThresholds(); thresholds != nil {
+			_ = e.Encode(thresholds)
+		}
+		if s := d.GetStatements(); len(s.GetAuditRules())+len(s.GetTagKeys())+len(s.GetLeadingComment()) > 0 {
+			_ = e.Encode([]any{s.GetAuditRules(), s.GetTagKeys(), s.GetLeadingComment()})
+		}
+		// Encoding strings to a hash cannot fail.
+		content := []string{d.GetNamespace(), d.GetPod(), d.GetPodUid(), d.GetContainer(), d.GetEngine(), d.GetCluster(), d.GetRole(), d.GetPolicy(), d.GetNuma()}
+		if s := d.GetStatements(); s != nil {
+			content = append(content, fmt.Sprint(s.GetDigestsOff(), s.GetTop(), s.GetNoText(), s.GetSlow().AsDuration()), strings.Join(s.GetAudit(), ","))
+			if s.GetFoldNumberedTables() {
+				content = append(content, "fold")
+			}
+			omitted := []bool{
+				s.GetTopOmitted(), s.GetSlowOmitted(), s.GetTextOmitted(), s.GetAuditOmitted(), s.GetFoldNumberedTablesOmitted(),
+			}
+			if slices.Contains(omitted, true) {
+				content = append(content, fmt.Sprint("omitted ", omitted))
+			}
+			if s.GetKeepAgentAudit() {
+				content = append(content, "keep audit")
+			}
+			if s.GetTlsTextByDefault() {
+				content = append(content, "tls by default")
+			}
+			if s.GetTlsText() {
+				content = append(content, "tls")
+			}
+		}
+		if a := d.GetAutoscale(); a != nil {
+			content = append(content, fmt.Sprint("autoscale ", a.GetShrinkAfter().AsDuration(), a.GetCacheFollows()))
+		}
+		if d.GetGatewayExecutable() != "" || d.GetGatewayPort() != 0 {
+			content = append(content, fmt.Sprintf("gateway %s %d", d.GetGatewayExecutable(), d.GetGatewayPort()))
+		}
+		if d.GetBursty() {
+			content = append(content, "bursty")
+		}
+		if a := d.GetAlerting(); a != nil {
+			content = append(content, fmt.Sprintf("alerting %s %v %v", a.GetGrade(), a.GetLatency().AsDuration(), a.GetTarget()))
+		}
+		if d.GetCores() != "" {
+			content = append(content, "cores "+d.GetCores())
+		}
+		for _, x := range d.GetDirectories() {
+			content = append(content, x.GetName(), x.GetPath())
+		}
+		if p := d.GetProbe(); p != nil {
+			asked := []string{p.GetSecret(), p.GetRead().AsDuration().String(), p.GetWrite(), p.GetWritePeriod().AsDuration().String(), p.GetDatabase(), p.GetTls()}
+			if p.GetSocketUser() != "" {
+				asked = append(asked, p.GetSocketUser())
+			}
+			if p.GetPlans() {
+				asked = append(asked, "plans", "on")
+			}
+			if p.GetInspect() {
+				asked = append(asked, "inspect", "on")
+			}
+			_ = e.Encode(asked)
+		}
+		_ = e.Encode(content)
+	}
+	return hex.EncodeToString(h.Sum(nil)[:16])
+}
+
+// Defaults of StatementsSpec, for an agent that does not know which fields are omitted.
+const (
+	defaultTop  = 100
+	defaultSlow = 100 * time.Millisecond
+)
+
+func statementsOf(s *v1alpha1.StatementsSpec) *agentpb.StatementsPolicy {
+	if s == nil {
+		return nil
+	}
+	out := &agentpb.StatementsPolicy{Top: defaultTop, Slow: durationpb.New(defaultSlow), NoText: s.Text == v1alpha1.TextOff}
+	out.TopOmitted = s.Top == nil
+	out.SlowOmitted = s.SlowThreshold == nil
+	out.TextOmitted = s.Text == ""
+	out.AuditOmitted = s.Audit == nil
+	out.FoldNumberedTablesOmitted = s.FoldNumberedTables == nil
+	out.FoldNumberedTables = ptr.Deref(s.FoldNumberedTables, false)
+	out.TlsText = ptr.Deref(s.TLSText, false)
+	out.TlsTextByDefault = ptr.Deref(s.TLSText, true)
+	out.KeepAgentAudit = s.KeepAgentAudit
+	out.AuditRules = auditRulesOf(s.AuditRules)
+	if s.Tags != nil {
+		out.TagKeys, out.LeadingComment = s.Tags.Keys, s.Tags.LeadingComment
+	}
+	if s.Digests != nil {
+		out.DigestsOff = !*s.Digests
+	}
+	if s.Top != nil {
+		out.Top = uint32(max(0, *s.Top))
+	}
+	if s.SlowThreshold != nil {
+		out.Slow = durationpb.New(s.SlowThreshold.Duration)
+	}
+	for _, a := range s.Audit {
+		out.Audit = append(out.Audit, string(a))
+	}
+	slices.Sort(out.Audit)
+	return out
+}

@@ -1,0 +1,78 @@
+package inspect
+
+import (
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/report"
+)
+
+const maxTransitions, keepTransitions = 32, 100 * day
+
+// transitions remembers the results of the checks that the controller decides. The agents keep the changes of their
+// own checks on disk, so a new leader loses only these.
+type transitions struct {
+	mu       sync.Mutex
+	clusters map[string]*clusterLog
+}
+
+type clusterLog struct {
+	results map[string]report.CheckResult
+	changes []report.AuditChange
+	// requested and previous are the ends of the last two refreshes. pending is true during one.
+	seen, requested, previous time.Time
+	pending                   bool
+}
+
+// update returns the changes that a query selects, and the time since which they are listed. Results count only if
+// they are final.
+func (t *transitions) update(
+	key string, checks []report.AuditCheck, spec v1alpha1.DiagnosticQuerySpec, final bool, now time.Time,
+) (since time.Time, changes []report.AuditChange) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.clusters == nil {
+		t.clusters = map[string]*clusterLog{}
+	}
+	if t.clusters[key] == nil {
+		t.clusters[key] = &clusterLog{results: map[string]report.CheckResult{}}
+	}
+	l := t.clusters[key]
+	if l.seen = now; spec.Refresh {
+		l.previous, l.pending = l.requested, true
+	}
+	if final {
+		l.add(checks, now)
+	}
+	if since = l.previous; spec.ChangesSince != nil {
+		since = spec.ChangesSince.Time
+	}
+	for _, c := range l.changes {
+		if c.Time.After(since) {
+			changes = append(changes, c)
+		}
+	}
+	return since, changes
+}
+
+func (l *clusterLog) add(checks []report.AuditCheck, now time.Time) {
+	for _, c := range checks {
+		if was := l.results[c.Name]; was != "" && was != c.Result {
+			text := fmt.Sprintf("%s went from %s to %s", c.Name, was, c.Result)
+			l.changes = append(l.changes, report.AuditChange{Time: now, Group: c.Group, Text: text})
+		}
+		l.results[c.Name] = c.Result
+	}
+	if l.changes = l.changes[max(0, len(l.changes)-maxTransitions):]; l.pending {
+		l.requested, l.pending = now, false
+	}
+}
+
+func (t *transitions) expire(now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.clusters, func(_ string, l *clusterLog) bool { return now.Sub(l.seen) > keepTransitions })
+}

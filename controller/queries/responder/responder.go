@@ -1,0 +1,190 @@
+// Package responder answers and deletes DiagnosticQueries; see package query for the protocol.
+//
+// It has its own watch and client. The rest of the controller therefore works without the CRD, and queries cannot
+// delay the renewal of fault leases.
+package responder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+)
+
+const (
+	// lifetime is when a query is deleted if its client has not done so.
+	lifetime      = time.Minute
+	retryInterval = 2 * time.Second
+	// maxHandlers limits the memory for replies. A handler shares half of the pause, so all replies together
+	// stay below 512 KiB per second.
+	maxHandlers = 8
+	// A query occupies one slot of its namespace, and keeps it for a pause that grows with the reply. This limits
+	// each namespace to 8 replies and 128 KiB per second, which protects etcd and the other namespaces.
+	namespaceSlots = 4
+	minPause       = 500 * time.Millisecond
+	pausePerByte   = time.Second / (32 << 10)
+)
+
+// Handler returns the reply for a user with access to the namespace, or to all if that is empty. The user also sees
+// the error, which is not encrypted.
+type Handler func(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error)
+
+// Responder answers queries.
+type Responder struct {
+	Client   client.WithWatch
+	Handlers map[v1alpha1.QueryType]Handler
+	// Namespace is the controller's own.
+	Namespace string
+	Log       *slog.Logger
+}
+
+// Run answers queries until ctx ends.
+func (r *Responder) Run(ctx context.Context) {
+	for failing := false; ctx.Err() == nil; sleep(ctx, retryInterval) {
+		err := r.watch(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			r.Log.Warn("cannot watch DiagnosticQueries, will retry; check that the CRDs and roles are from this release",
+				"component", "query", "err", err)
+		}
+		failing = err != nil
+	}
+}
+
+// watch serves the queries of one watch, which starts with those that exist. It reads only metadata, so that a
+// query that cannot be decoded affects no other.
+func (r *Responder) watch(ctx context.Context) error {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(v1alpha1.GroupVersion().WithKind("DiagnosticQueryList"))
+	// Without a resource version, Kubernetes 1.34 waits for progress notifications that an older etcd never sends.
+	w, err := r.Client.Watch(ctx, list, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
+	if err != nil {
+		return err
+	}
+	context.AfterFunc(ctx, w.Stop)
+	handlers, slots := make(semaphore, maxHandlers), map[string]semaphore{}
+	serving := map[types.NamespacedName]context.CancelFunc{}
+	for event := range w.ResultChan() {
+		o, ok := event.Object.(client.Object)
+		if !ok {
+			return apierrors.FromObject(event.Object)
+		}
+		name := client.ObjectKeyFromObject(o)
+		switch stop := serving[name]; {
+		case event.Type == watch.Deleted && stop != nil:
+			stop()
+			delete(serving, name)
+		case event.Type == watch.Added:
+			if slots[name.Namespace] == nil {
+				slots[name.Namespace] = make(semaphore, namespaceSlots)
+			}
+			slot := slots[name.Namespace]
+			exists, stop := context.WithCancel(ctx)
+			serving[name] = stop
+			wg.Go(func() { r.expire(exists, name) })
+			wg.Go(func() {
+				slot.do(exists, func() {
+					var pause time.Duration
+					handlers.do(exists, func() {
+						pause = time.Duration(r.answer(exists, name)) * pausePerByte
+						sleep(ctx, pause/2)
+					})
+					sleep(ctx, minPause+pause/2)
+				})
+			})
+		}
+	}
+	return nil
+}
+
+// expire deletes a query after its lifetime.
+func (r *Responder) expire(ctx context.Context, name types.NamespacedName) {
+	q := &v1alpha1.DiagnosticQuery{ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name}}
+	for sleep(ctx, lifetime) {
+		if client.IgnoreNotFound(r.Client.Delete(ctx, q)) == nil {
+			return
+		}
+	}
+}
+
+// answer writes the status of a query, and returns the size of the reply.
+func (r *Responder) answer(ctx context.Context, name types.NamespacedName) int {
+	q := &v1alpha1.DiagnosticQuery{}
+	err := r.Client.Get(ctx, name, q)
+	if err == nil && !query.Answered(q) {
+		patch := client.MergeFrom(q.DeepCopy())
+		if q.Status.Reply, err = r.reply(ctx, q); err != nil {
+			q.Status.Error = kube.Clip(err.Error())
+		}
+		err = r.Client.Status().Patch(ctx, q, patch)
+	}
+	if client.IgnoreNotFound(err) != nil && ctx.Err() == nil {
+		r.Log.Warn("cannot answer a query", "component", "query", "name", name.String(), "err", err)
+	}
+	return len(q.Status.Reply)
+}
+
+func (r *Responder) reply(ctx context.Context, q *v1alpha1.DiagnosticQuery) (sealed []byte, err error) {
+	defer func() {
+		if bug := recover(); bug != nil {
+			r.Log.Error("query failed", "component", "query", "err", fmt.Sprintf("bug: %v\n%s", bug, debug.Stack()))
+			err = errors.New("internal error: see the controller's log")
+		}
+	}()
+	handle, namespace := r.Handlers[q.Spec.Type], q.Namespace
+	// For all namespaces, these have no texts, users or clients.
+	summary := q.Spec.Type == v1alpha1.QueryInspect || q.Spec.Type == v1alpha1.QueryAudit || q.Spec.Type == v1alpha1.QueryFleet
+	switch {
+	case q.Generation > 1: // only permission to create grants access
+		return nil, errors.New("the query was changed after its creation: create a new one")
+	case handle == nil:
+		return nil, fmt.Errorf("the controller does not support queries of type %q: upgrade it", q.Spec.Type)
+	case q.Spec.AllNamespaces && (!summary || namespace != r.Namespace):
+		return nil, errors.New("spec.allNamespaces is accepted only for Inspect, Audit and Fleet, and only in the controller's namespace")
+	case q.Spec.AllNamespaces:
+		namespace = ""
+	}
+	reply, err := handle(ctx, namespace, q.Spec)
+	if err != nil {
+		return nil, err
+	}
+	return query.Seal(q.Spec.PublicKey, reply)
+}
+
+type semaphore chan struct{}
+
+// do calls f when there is capacity, unless ctx ends first.
+func (s semaphore) do(ctx context.Context, f func()) {
+	select {
+	case s <- struct{}{}:
+		defer func() { <-s }()
+		f()
+	case <-ctx.Done():
+	}
+}
+
+// sleep returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

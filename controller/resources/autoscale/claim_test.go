@@ -1,0 +1,27 @@
+package autoscale
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/yaml"
+
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+)
+
+func TestClaimOfAStoppedServerMustHoldItsData(t *testing.T) {
+	c, claim := newCluster(), &corev1.PersistentVolumeClaim{}
+	m := c.members[0]
+	claim.Name, m.missing = "only", kube.Reject("Unresolved", "no server")
+	require.NoError(t, yaml.Unmarshal([]byte(`{volumes: [{name: a, persistentVolumeClaim: {claimName: only}}],
+containers: [{name: db, volumeMounts: [{name: a, mountPath: /claim}]}]}`), &m.Pod.Spec))
+	live := fake.NewClientBuilder().WithObjects(m.Pod, claim).Build()
+	p := &pass{Reconciler: &Reconciler{kube: &kube.Client{Live: live}}, policy: c.policy}
+	for dir, found := range map[string]bool{"": true, "/claim/data": true, "/local/data": false} {
+		c.size.Container, c.size.DataDirectory = "db", dir
+		got, no := p.claimOf(t.Context(), c, m)
+		require.Equal(t, found, got != nil, "%q: %v", dir, no)
+	}
+}

@@ -1,0 +1,70 @@
+package nodepool
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/inventory"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+)
+
+// gradeNotAdmitted explains briefly why a pool does not admit the grade of a policy, or returns "". The claimed grade
+// keeps a core database off dense nodes, and the granted one keeps other tenants off its nodes.
+func gradeNotAdmitted(pool *v1alpha1.NodePool, p *v1alpha1.DatabasePolicy) string {
+	claimed, granted := inventory.Grades(pool, p)
+	switch a := pool.Spec.Admits; {
+	case a == nil || len(a.Grades) == 0:
+	case !slices.Contains(a.Grades, claimed):
+		return "grade " + string(claimed)
+	case !slices.Contains(a.Grades, granted):
+		return "its namespace may not claim grade " + string(claimed)
+	}
+	return ""
+}
+
+// addIsolation records whether a node has the pool's isolation settings, and what it cannot enforce.
+func (t *statusBuilder) addIsolation(node string, sent *agentpb.IsolationRules, s *agentpb.StatusReply) {
+	want := inventory.PoolIsolation(t.p)
+	if want == nil {
+		return
+	}
+	// Grades depend on the node's pods, and the kill switch turns throttling off.
+	want.Grades, want.Throttle = sent.GetGrades(), want.GetThrottle() && sent.GetThrottle()
+	if proto.Equal(want, sent) && s.GetIsolationPool() == t.p.Name {
+		t.isolated++
+	}
+	for _, in := range s.GetInstances() {
+		for _, problem := range in.GetIsolation().GetUnenforced() {
+			t.unenforced = append(t.unenforced, fmt.Sprintf("%s/%s on %q: %s", in.GetNamespace(), in.GetPod(), node, problem))
+		}
+	}
+}
+
+// concludeIsolation sets the Isolated condition, and reports whether a node has yet to apply the settings.
+func (t *statusBuilder) concludeIsolation() (pending bool) {
+	st := &t.p.Status
+	if t.p.Spec.Isolation == nil {
+		meta.RemoveStatusCondition(&st.Conditions, v1alpha1.ConditionIsolated)
+		return false
+	}
+	status, reason := metav1.ConditionFalse, "NotInForce"
+	message := fmt.Sprintf("the agents on %d of %d nodes have applied spec.isolation", t.isolated, st.Nodes)
+	switch pending = t.isolated < st.Nodes; {
+	case len(t.unenforced) > 0:
+		reason, message = "NotEnforced", message+", except: "+strings.Join(kube.ClipList(t.unenforced, 8), "; ")
+	case pending:
+		message += "; if this lasts, check the Applied condition"
+	default:
+		status, reason = metav1.ConditionTrue, "Enforced"
+	}
+	meta.SetStatusCondition(&st.Conditions,
+		kube.Condition(v1alpha1.ConditionIsolated, status, t.p.Generation, reason, kube.Clip(message)))
+	return pending
+}

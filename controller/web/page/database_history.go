@@ -1,0 +1,169 @@
+package page
+
+import (
+	"slices"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/query"
+)
+
+// atGateways is the figure for the same metric, measured at the gateways.
+func atGateways(f guard.Figure) guard.Figure { return f + " at the gateways" }
+
+// seriesSteps converts the series of the shards and of the gateways.
+func (p databasePage) seriesSteps() (steps []guard.Step) {
+	add := func(f guard.Figure, values []float32) {
+		length := p.To.Sub(p.From).Seconds() / float64(len(values))
+		for i, v := range values {
+			if i == len(steps) {
+				steps = append(steps, guard.Step{At: float64(i) * length, Seconds: length, Figures: guard.Figures{}})
+			}
+			if v >= 0 {
+				steps[i].Figures[f] = float64(v)
+			}
+		}
+	}
+	for _, s := range []*query.Series{p.ShardSeries, p.GatewaySeries} {
+		if s == nil {
+			continue
+		}
+		for f, values := range map[guard.Figure][]float32{guard.Rate: s.Calls, meanLatency: s.Latency, guard.Errors: s.Errors} {
+			if s == p.GatewaySeries && p.ShardSeries != nil {
+				f = atGateways(f)
+			}
+			add(f, values)
+		}
+	}
+	return steps
+}
+
+// traffic renders the controls, and the calls, latency and errors over time.
+func (p databasePage) traffic() g.Node {
+	main, where := p.ShardSeries, "shards"
+	if main == nil {
+		main, where = p.GatewaySeries, "gateways"
+	}
+	if main == nil {
+		return h.Section(h.Class("card"), p.toolbar(), empty("No statements were measured in this period."))
+	}
+	axis, steps := p.between(p.From, p.To), p.seriesSteps()
+	chartOf := func(title string, f guard.Figure) chart {
+		lines := []series{{f, where, "a"}}
+		if p.ShardSeries != nil && p.GatewaySeries != nil {
+			lines = append(lines, series{atGateways(f), "gateways", "b"})
+		}
+		return chart{view: axis, title: title, unit: f, lines: lines, steps: steps, marks: p.changeMarks(axis, false)}
+	}
+	calls := chartOf("Calls per second", guard.Rate)
+	calls.wide, calls.marks = true, g.Group{p.incidentMarks(axis), p.changeMarks(axis, true)}
+	small := func(c chart) g.Node {
+		if drawn := c.draw(); drawn != nil {
+			return drawn
+		}
+		message := "Unknown in this period."
+		if _, known := summarize(steps, c.unit); known {
+			message = "Zero wherever measured."
+		}
+		return h.Figure(h.Class("chart"), h.FigCaption(h.B(g.Text(c.title))), empty(message))
+	}
+	return h.Section(h.Class("card traffic"), p.toolbar(), activitySummary(main.Total, where), small(calls),
+		h.Div(h.Class("small-charts"),
+			small(chartOf("Mean latency", meanLatency)), small(chartOf("Errors per second", guard.Errors))),
+		note("The sums have the members that were measured. Bars mark incidents, and vertical lines failovers and changes."))
+}
+
+func activitySummary(a *query.Activity, where string) g.Node {
+	one := func(label string, c cell) g.Node { return h.Div(h.Dt(g.Text(label)), h.Dd(c.content)) }
+	return h.Dl(h.Class("summary"), one("Calls/s at the "+where, numberCell(a.CallsPerSecond)),
+		one("Mean latency", meanCell(a)), one("Errors/s", errorsCell(a)), one("Average load", numberCell(a.Load)))
+}
+
+func meanCell(a *query.Activity) cell {
+	if a.MeanSeconds == 0 {
+		return durationCell(nil)
+	}
+	return cell{g.Text(seconds(a.MeanSeconds)), true, a.MeanSeconds}
+}
+
+func errorsCell(a *query.Activity) cell {
+	if a.ErrorsUnknown {
+		return optionalCell(nil)
+	}
+	return numberCell(a.ErrorsPerSecond)
+}
+
+// incidentView leads to the member that has an incident, or else to the database at that time.
+func (p databasePage) incidentView(x query.MemberFinding) view {
+	if x.Member == "" {
+		v := p.around(x.Finding.Value)
+		v.finding = ""
+		return v
+	}
+	return p.ofMember(x.Member).around(x.Finding.Value)
+}
+
+func (p databasePage) incidentMarks(axis view) (all g.Group) {
+	problems := slices.Concat(p.Incidents, p.Findings)
+	// Critical ones are drawn last.
+	slices.SortStableFunc(problems, func(a, b query.MemberFinding) int {
+		return query.CompareHealth(b.Finding.Value.GetSeverity(), a.Finding.Value.GetSeverity())
+	})
+	for _, x := range problems {
+		all = append(all, axis.incidentBar(x.Finding.Value, x.Title(), p.incidentView(x)))
+	}
+	return all
+}
+
+// changeMarks draws a line for each change. A failover gets its label first.
+func (p databasePage) changeMarks(axis view, withLabels bool) (all g.Group) {
+	const labelWidth = 0.06
+	var labeled []float64
+	for _, failovers := range []bool{true, false} {
+		for _, c := range p.Changes {
+			if failovers != (c.Kind == query.ChangeFailover) {
+				continue
+			}
+			x, class := axis.position(c.Time), "change"
+			if failovers {
+				class += " failover"
+			}
+			title := g.El("title", text(joined(p.clock(c.Time), c.Member, c.Detail)))
+			all = append(all, shape("line", class, title, "x1", percent(x), "x2", percent(x), "y1", "-12", "y2", "100%"))
+			if withLabels && !slices.ContainsFunc(labeled, func(o float64) bool { return max(o-x, x-o) < labelWidth }) {
+				labeled = append(labeled, x)
+				all = append(all, shape("text", "time "+class, g.Group{title, text(changeName(c.Kind))}, "x", percent(x), "y", "-15"))
+			}
+		}
+	}
+	return all
+}
+
+func (p databasePage) incidentList() g.Node {
+	item := func(x query.MemberFinding) g.Node {
+		f := x.Finding.Value
+		return h.Li(badge(f.GetSeverity()), h.Small(g.Text(" "+p.when(f))), p.incidentView(x).link(text(capitalized(x.Title()))))
+	}
+	missing := "Incidents may be missing, because the history of these members cannot be read: " + joinNames(p.MissingHistory) + "."
+	title := "Incidents in this period"
+	if p.WholeHistory {
+		title = "Incidents in the last 14 days"
+	}
+	return h.Aside(h.Class("card incidents"),
+		h.H2(g.Text(title), g.If(p.Incidents != nil, h.Small(g.Textf(" (%d)", len(p.Incidents))))),
+		h.Ul(h.Class("events"), g.Map(p.Incidents, item)),
+		g.If(p.MissingHistory != nil, note(missing)),
+		g.If(p.Incidents == nil && p.MissingHistory == nil, note("None was recorded.")))
+}
+
+func (p databasePage) changes() g.Node {
+	t := dataTable{columns: []string{"Change", "Kind", "Member", "Time"}}
+	for _, c := range slices.Backward(p.Changes) {
+		t.add(cell{content: p.statementLink("", c.Detail)}, textCell(changeName(c.Kind)),
+			cell{content: p.ofMember(c.Member).ofDigest("").link(text(c.Member))},
+			cell{g.Text(p.clock(c.Time)), true, c.Time.Sub(p.from).Seconds()})
+	}
+	return g.If(p.Changes != nil, h.Section(h.Class("card changes"), h.H2(g.Text("Failovers and changes")), t.draw()))
+}

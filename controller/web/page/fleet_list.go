@@ -1,0 +1,139 @@
+package page
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+)
+
+// healthOrder starts with the worst.
+var healthOrder = []string{
+	agentpb.HealthCritical, agentpb.HealthWarning, agentpb.HealthUnknown, agentpb.HealthSilenced, agentpb.HealthOK,
+}
+
+// health is at least a warning if the instance has a problem.
+func (i *Instance) health() string {
+	if i.Trouble != "" && i.Health != agentpb.HealthCritical {
+		return agentpb.HealthWarning
+	}
+	return or(i.Health, agentpb.HealthUnknown)
+}
+
+// latestLoad is negative if it is unknown.
+func (i *Instance) latestLoad() float64 {
+	if len(i.Trend) == 0 {
+		return -1
+	}
+	return float64(i.Trend[len(i.Trend)-1])
+}
+
+// filter selects instances. An empty field selects all.
+type filter struct{ search, grade, site, engine string }
+
+func (f *Fleet) matches(i *Instance) bool {
+	is := func(wanted, value string) bool { return wanted == "" || wanted == value }
+	about := strings.ToLower(joined(i.Namespace+"/"+i.Pod, i.Database, i.Cluster,
+		i.Role, i.Engine, i.Node, i.Trouble, i.health()))
+	for word := range strings.FieldsSeq(strings.ToLower(f.filter.search)) {
+		if !strings.Contains(about, word) {
+			return false
+		}
+	}
+	return is(f.Namespace, i.Namespace) && is(f.Host, i.Node) &&
+		is(f.filter.grade, i.Grade) && is(f.filter.site, i.Site) && is(f.filter.engine, i.Engine)
+}
+
+// applyFilters keeps the selected instances, and sorts the sick ones first.
+func (f *Fleet) applyFilters() {
+	f.unfiltered = f.Instances
+	f.Instances = slices.DeleteFunc(slices.Clone(f.Instances), func(i Instance) bool { return !f.matches(&i) })
+	if len(f.Instances) > maxRows { // the busiest must not be cut off
+		slices.SortStableFunc(f.Instances, func(a, b Instance) int { return cmp.Compare(b.latestLoad(), a.latestLoad()) })
+	}
+	slices.SortStableFunc(f.Instances, func(a, b Instance) int {
+		return cmp.Or(slices.Index(healthOrder, a.health())-slices.Index(healthOrder, b.health()), len(b.Faults)-len(a.Faults))
+	})
+}
+
+// options returns the sorted values that a field has in the fleet, and the given ones.
+func (f Fleet) options(field func(*Instance) string, values ...string) []string {
+	for i := range f.unfiltered {
+		values = append(values, field(&f.unfiltered[i]))
+	}
+	slices.Sort(values)
+	return slices.DeleteFunc(slices.Compact(values), func(s string) bool { return s == "" })
+}
+
+func (f Fleet) filters() g.Node {
+	choice := func(name, chosen string, field func(*Instance) string, more ...string) g.Node {
+		all := f.options(field, append(more, chosen)...)
+		return h.Select(h.Name(name), h.Aria("label", name), g.If(len(all) == 0, h.Disabled()),
+			h.Option(h.Value(""), g.Text("All "+name+"s")),
+			g.Map(all, func(s string) g.Node { return h.Option(g.If(s == chosen, h.Selected()), text(s)) }))
+	}
+	var known []string
+	for _, n := range f.Namespaces {
+		known = append(known, n.Name)
+	}
+	namespace := choice("namespace", f.Namespace, func(i *Instance) string { return i.Namespace }, known...)
+	if f.OneNamespace {
+		namespace = h.Label(g.Text("Namespace "), h.Input(h.Name("namespace"), h.Value(f.Namespace), g.Attr("size", "10")))
+	}
+	return h.Form(h.Class("toolbar filters"), h.Action("./"), h.Role("search"),
+		h.Input(h.Type("search"), h.Name("q"), h.Value(f.filter.search), h.Aria("label", "Search"), h.AutoComplete("off"),
+			h.Placeholder("Search names, hosts and findings (/)")),
+		namespace,
+		choice("grade", f.filter.grade, func(i *Instance) string { return i.Grade }),
+		choice("zone", f.filter.site, func(i *Instance) string { return i.Site }),
+		choice("engine", f.filter.engine, func(i *Instance) string { return i.Engine }),
+		hidden("by", string(f.By)), hidden("host", f.Host), h.NoScript(h.Button(g.Text("Apply"))),
+	)
+}
+
+// list renders one row for each instance.
+func (f Fleet) list() g.Node {
+	t := dataTable{columns: []string{"Instance", "Health", "Load, 10 min", "Calls/s", "p99", "Errors/s", "CPU", "Memory", "Lag"}}
+	shown := f.Instances[:min(len(f.Instances), maxRows)]
+	for _, i := range shown {
+		name := h.A(h.Href(instancePath(&i)), g.If(f.Namespace == "", h.Span(text(i.Namespace+"/"))), h.B(text(or(i.Server, i.Pod))))
+		load := durationCell(nil)
+		if i.latestLoad() >= 0 {
+			load = numberCell(i.latestLoad())
+			load.content = h.Div(h.Class("load "+i.health()), sparkline(i.Trend, 1), h.Span(load.content))
+		}
+		t.add(cell{content: g.Group{name, h.Small(text(joined(i.Engine, i.Role, i.Grade, i.Node)))}}, i.healthCell(), load,
+			i.cell(guard.Rate, 0), i.cell(guard.P99, 0), i.cell(guard.Errors, 0),
+			i.cell(guard.CPU, i.CPULimit), i.cell(guard.MemoryInUse, i.MemoryLimit), i.cell(guard.Lag, 0))
+	}
+	return h.Div(h.Class("fleet"), t.draw(), omittedNote(len(f.Instances)-len(shown), "instances"))
+}
+
+func (i *Instance) healthCell() cell {
+	line := joined(prefixed("fault: ", joinNames(i.Faults)), capitalized(i.Trouble))
+	if line == "" && i.health() == agentpb.HealthUnknown {
+		line = or(capitalized(i.Missing), "Not diagnosed yet")
+	}
+	line = printable(line)
+	return cell{
+		h.Div(h.Class("health"), badge(i.health()), h.Span(h.Title(line), g.Text(line))),
+		true, float64(len(healthOrder) - slices.Index(healthOrder, i.health())),
+	}
+}
+
+// cell renders a current metric, and its limit unless that is 0.
+func (i *Instance) cell(f guard.Figure, limit float64) cell {
+	if _, hidden := i.Figures[guard.ErrorsSeen]; hidden && f == guard.Errors {
+		return optionalCell(nil)
+	}
+	v, ok := i.Figures[f]
+	if !ok {
+		return durationCell(nil)
+	}
+	return cell{g.Group{g.Text(valueText(f, v)), g.If(limit > 0, h.Small(g.Text(" of "+valueText(f, limit))))}, true, v}
+}

@@ -1,0 +1,127 @@
+package page
+
+import (
+	"fmt"
+	"strings"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
+
+// plans renders a statement's plans, its index advice and its tables. They are those of now, whatever the period.
+func (p *instancePage) plans() g.Node {
+	r := p.shown.Plan.Value
+	if r == nil {
+		return nil
+	}
+	all := r.GetPlans()
+	var drawn, older g.Group
+	for i, plan := range all {
+		title, other := "Earlier plan", all[max(0, i-1)]
+		if i == 0 {
+			title, other = "Current plan", all[min(1, len(all)-1)]
+			if r.GetUnavailable() != "" {
+				title = "Last known plan"
+			}
+		}
+		if i < 2 {
+			drawn = append(drawn, p.plan(title, plan, other))
+		} else {
+			older = append(older, p.plan(title, plan, other))
+		}
+	}
+	notes := r.GetNotes()
+	if peer := p.shown.PeerPlan; peer != nil && len(all) > 0 {
+		if peer.Differs(all[0]) {
+			drawn = append(drawn, p.plan("Plan on "+peer.Name+", shard "+peer.Shard, peer.Plan.Value, all[0]))
+		} else {
+			notes = append([]string{peer.Comparison(all[0])}, notes...)
+		}
+	}
+	return g.Group{
+		card("Execution plan",
+			g.If(r.GetUnavailable() != "", note(sentence("no current plan: "+r.GetUnavailable()))),
+			h.Div(h.Class("plans"), drawn),
+			g.If(older != nil, h.Details(g.If(p.export, g.Attr("open")), h.Data("key", "plans"),
+				h.Summary(g.Textf("Older plans (%d)", len(older))), h.Div(h.Class("plans"), older))),
+			g.Map(notes, func(s string) g.Node { return note(sentence(s)) })),
+		g.If(len(r.GetAdvice()) > 0, card("Index advice", g.Map(r.GetAdvice(), p.indexAdvice))),
+		g.If(len(r.GetTables()) > 0, p.plannedTables(r.GetTables())),
+	}
+}
+
+// plan draws a tree, and marks the operators that the other plan lacks.
+func (v view) plan(title string, plan, other *agentpb.ExecutionPlan) g.Node {
+	shared := map[string]bool{}
+	for n := range other.GetRoot().All() {
+		shared[n.Title()] = true
+	}
+	var draw func(n *agentpb.PlanNode) g.Node
+	draw = func(n *agentpb.PlanNode) g.Node {
+		return h.Li(operator(n, !shared[n.Title()]), g.If(len(n.GetChildren()) > 0, h.Ul(g.Map(n.GetChildren(), draw))))
+	}
+	seen := "seen from " + v.clock(plan.GetFirstSeen().AsTime()) + " to " + v.clock(plan.GetLastSeen().AsTime())
+	return h.Div(h.Class("plan"), h.H3(text(title)),
+		note(joined(capitalized(plan.BasisText()), prefixed("database ", plan.GetDatabase()), seen)),
+		h.Ul(draw(plan.GetRoot())))
+}
+
+func operator(n *agentpb.PlanNode, differs bool) g.Node {
+	var rows, cost string
+	if n.Rows != nil {
+		rows = "rows " + number(n.GetRows())
+	}
+	if n.Cost != nil {
+		cost = "cost " + number(n.GetCost())
+	}
+	class, share := "operator", percentage(n.GetCostShare())
+	if n.Costly() {
+		class += " costly"
+	}
+	details := joined(prefixed("as ", n.GetAlias()), prefixed("by ", strings.Join(n.GetColumns(), ", ")), rows, cost)
+	return h.Div(h.Class(class),
+		h.Span(h.B(text(n.Title())), g.If(differs, h.Mark(g.Text("differs"))), h.Small(g.Text(printable(details)))),
+		bar(share+" of the cost", g.If(n.GetCostShare() >= 0.005, segment("share", 0, n.GetCostShare()))), h.Span(g.Text(share)))
+}
+
+func (v view) indexAdvice(a *agentpb.IndexAdvice) g.Node {
+	list := func(title string, all []*agentpb.AffectedStatement) g.Node {
+		t := dataTable{columns: []string{title, "Calls/s"}}
+		for _, s := range all {
+			t.add(cell{content: v.statementLink(s.GetDigest(), s.GetText())}, numberCell(s.GetCallsPerSecond()))
+		}
+		return g.If(len(all) > 0, t.draw())
+	}
+	return g.Group{
+		h.P(h.Code(h.Class("command"), text(a.GetDdl()))),
+		note(sentence(a.Verdict()) + " This DDL does not block writes. Mooring creates no index."),
+		list("Statements that it helps", a.GetHelps()), list("Writes that pay for it", a.GetWrites()),
+		g.If(len(a.GetWrites()) == 0, note("No write that would maintain it is among the tracked statements.")),
+	}
+}
+
+func (v view) plannedTables(all []*agentpb.PlannedTable) g.Node {
+	size := func(bytes int64) cell {
+		return cell{g.Text(state.FormatBytes(float64(bytes), number)), true, float64(bytes)}
+	}
+	t := dataTable{columns: []string{"Table", "Indexes", "Statistics", "Rows", "Data", "Index data"}}
+	for _, x := range all {
+		rows, statistics := optionalCell(nil), "unknown"
+		if x.Rows != nil {
+			rows = numberCell(float64(x.GetRows()))
+		}
+		if x.Analyzed != nil {
+			statistics = seconds(max(1, v.now.Sub(x.GetAnalyzed().AsTime()).Seconds())) + " old"
+		}
+		if x.GetModifiedRows() > 0 {
+			statistics += fmt.Sprintf(", %d rows changed", x.GetModifiedRows())
+		}
+		indexes := g.Map(x.GetIndexes(), func(index *agentpb.TableIndex) g.Node { return h.Div(text(index.Description())) })
+		t.add(textCell(x.GetSchema()+"."+x.GetName()), cell{content: indexes}, textCell(statistics), rows,
+			size(x.GetDataBytes()), size(x.GetIndexBytes()))
+	}
+	return card("Tables", t.draw())
+}

@@ -1,0 +1,117 @@
+package page
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
+
+// combinedDigests describes the digests that stand for no single text.
+var combinedDigests = map[string]string{
+	state.DigestOther:     "(other statements)",
+	state.DigestUnsampled: "(statements whose text was not read)",
+	state.DigestTLS:       "(encrypted statements)",
+	state.DigestNone:      "(requests without a text, such as logins)",
+	state.DigestBatch:     "(pipelines of several statements)",
+}
+
+func statementText(digest, sql string) string {
+	return printable(cmp.Or(combinedDigests[digest], sql, "(digest "+digest+", no text available)"))
+}
+
+// statementLink renders a statement on one line. An exported page wraps it instead.
+func (v view) statementLink(digest, sql string) g.Node {
+	sql = statementText(digest, sql)
+	code := h.Code(h.Class("sql"), h.Title(sql), g.Text(sql))
+	if digest == "" {
+		return code
+	}
+	return v.ofDigest(digest).link(code)
+}
+
+// waitsOf returns the share of each wait class in a digest's load.
+func waitsOf(d *agentpb.DigestLoad) guard.Figures {
+	f := stepsOf(&agentpb.DiagnoseReply{Steps: []*agentpb.HistoryStep{{
+		Length: durationpb.New(time.Second), Statements: true, Load: d.GetLoadSplit(), TimeSplit: d.GetTimeSplit(),
+	}}}, time.Time{}, nil)[0].Figures
+	shares := guard.Figures{}
+	for _, w := range waitSeries() {
+		if f[w.figure] > 0 {
+			shares[w.figure] = f[w.figure] / f[totalLoad]
+		}
+	}
+	return shares
+}
+
+// waitCells returns a bar of a digest's waits, on which highest is the full width, and its main wait in words.
+func waitCells(d *agentpb.DigestLoad, highest float64) (load, mainWait cell) {
+	var segments []g.Node
+	var labels []string
+	var at, largest float64
+	shares, mainWait := waitsOf(d), textCell("")
+	for i, w := range waitSeries() {
+		share := shares[w.figure]
+		if share < 0.005 || highest <= 0 {
+			continue
+		}
+		label, end := state.WaitClasses()[i].Label()+" "+percentage(share), at+share*d.GetLoad()/highest
+		segments, labels, at = append(segments, segment(w.class, at, end)), append(labels, label), end
+		if share > largest {
+			largest, mainWait = share, cell{content: g.Group{h.I(h.Class(w.class)), g.Text(label)}}
+		}
+	}
+	return loadCell(d.GetLoad(), joined(labels...), segments...), mainWait
+}
+
+func (p *instancePage) statements() dataTable {
+	t := dataTable{
+		title:   "Statements",
+		columns: []string{"Statement", "Load", "Main wait", "Trend", "Calls/s", "Mean", "p99", "Errors/s"},
+		note:    "The history keeps the heaviest statements of each step, so light ones can be undercounted. p99 is the highest.",
+	}
+	all := slices.SortedStableFunc(slices.Values(p.reply.GetDigests()), func(a, b *agentpb.DigestLoad) int {
+		return cmp.Compare(b.GetLoad(), a.GetLoad())
+	})
+	earlier := p.earlier.Diagnosis.Value.GetDigests()
+	for _, d := range all {
+		load, wait := waitCells(d, all[0].GetLoad())
+		calls, mean := numberCell(d.GetCallsPerSecond()), durationCell(d.GetMean())
+		if i := slices.IndexFunc(earlier, func(x *agentpb.DigestLoad) bool { return x.GetId() == d.GetId() }); i >= 0 {
+			load, calls = load.since(numberCell(earlier[i].GetLoad())), calls.since(numberCell(earlier[i].GetCallsPerSecond()))
+			mean = mean.since(durationCell(earlier[i].GetMean()))
+		} else if len(p.earlierSteps) > 0 {
+			load.content = g.Group{load.content, h.Small(h.Class("change"), g.Text("not listed before"))}
+		}
+		trend := cell{sparkline(d.GetTrend(), 1e-6), true, float64(slices.Max(append([]float32{-1}, d.GetTrend()...)))}
+		t.add(cell{content: p.statementLink(d.GetId(), d.GetText())}, load, wait, trend, calls, mean,
+			durationCell(d.GetP99()), optionalCell(d.ErrorsPerSecond))
+	}
+	return t
+}
+
+// statement renders the top of a statement's page.
+func (p *instancePage) statement() g.Node {
+	content := empty("This statement was not among the heaviest in this period.")
+	switch digests := p.reply.GetDigests(); {
+	case p.shown.Error != "":
+		content = h.P(h.Class("alert"), text(sentence(p.shown.Error)))
+	case len(digests) > 0:
+		shares := waitsOf(digests[0])
+		content = g.Group{
+			h.Pre(h.Class("statement"), g.Text(statementText(p.digest, digests[0].GetText()))),
+			h.P(h.Class("waits"), g.Map(waitSeries(), func(w series) g.Node {
+				share := shares[w.figure]
+				return g.If(share >= 0.001, h.Span(h.I(h.Class(w.class)), h.B(g.Text(percentage(share))), g.Text(" "+w.name)))
+			})),
+		}
+	}
+	return h.Section(h.Class("card"), content)
+}
