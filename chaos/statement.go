@@ -105,7 +105,8 @@ func (p *params) statement(name string) string {
 	}
 	var why error
 	for _, protocol := range []sqlmatch.Protocol{sqlmatch.Redis, sqlmatch.MongoDB, sqlmatch.MySQL, sqlmatch.PostgreSQL} {
-		if _, why = sqlmatch.Expression(protocol, value); why == nil {
+		_, why = sqlmatch.Expression(protocol, value)
+		if why == nil {
 			return strings.TrimSpace(value)
 		}
 	}

@@ -99,7 +99,8 @@ func (c *compactor) admit(key seriesKey, series *dto.Metric, labels []string, no
 	if h := series.Histogram; len(h.GetBucket()) > 0 {
 		bounds := compactIOBounds
 		if at := slices.Index(m.labels, "db_operation_name"); at >= 0 {
-			if bounds = compactStatementBounds; labels[at] == bulk {
+			bounds = compactStatementBounds
+			if labels[at] == bulk {
 				bounds = nil
 			}
 		}
@@ -113,11 +114,14 @@ func (c *compactor) admit(key seriesKey, series *dto.Metric, labels []string, no
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s, known := c.sparse[key]
-	if s.seen = now; !known {
+
+	s.seen = now
+	if !known {
 		s.hidden = zero
 	} else if s.hidden && !zero {
 		s.hidden, s.revealed = false, now
 	}
+
 	c.sparse[key] = s
 	if series.Counter != nil && now.Sub(s.revealed) < initialZeroPeriod {
 		*series.Counter.Value = 0
@@ -166,9 +170,11 @@ func (s *scrape) operations(in *state.InstanceStatus) []state.Operation {
 	}
 	var out []state.Operation
 	for _, op := range in.Operations {
-		if op.Name = operationClass(op.Name); op.Name == "" {
+		op.Name = operationClass(op.Name)
+		if op.Name == "" {
 			continue
 		}
+
 		i := slices.IndexFunc(out, func(o state.Operation) bool { return o.Name == op.Name && o.Error == op.Error })
 		if i < 0 {
 			op.Classic = slices.Clone(op.Classic)

@@ -64,7 +64,9 @@ func (t *scrapeLimiter) join(client string) *queue {
 func (t *scrapeLimiter) leave(client string, q *queue) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if q.requests--; q.requests == 0 {
+
+	q.requests--
+	if q.requests == 0 {
 		delete(t.byClient, client)
 	}
 }

@@ -62,7 +62,9 @@ func (ds *digestSelector) snapshot(src Source, limit int) *state.Snapshot {
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		s := cmp.Or(previous[in.ID], &selection{})
-		if ds.instances[in.ID] = s; in.Statements != nil {
+
+		ds.instances[in.ID] = s
+		if in.Statements != nil {
 			in.Statements = new(*in.Statements)
 			in.Statements.Digests = s.update(in.Statements.Digests, limit, snap.Time)
 		}

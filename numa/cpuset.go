@@ -51,7 +51,8 @@ func ParseCPUSet(list string) (CPUSet, error) {
 		}
 		high := low
 		if isRange {
-			if high, err = parseCPU(last); err != nil {
+			high, err = parseCPU(last)
+			if err != nil {
 				return CPUSet{}, fmt.Errorf("parse CPU list %q: %w", list, err)
 			}
 		}

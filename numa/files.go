@@ -110,12 +110,17 @@ func readHugePages(dir string) (map[int64]HugePages, error) {
 			return nil, fmt.Errorf("%q is not a huge page size", e.Name())
 		}
 		var p HugePages
-		if p.Total, err = readInt(filepath.Join(dir, e.Name(), "nr_hugepages")); err != nil {
+
+		p.Total, err = readInt(filepath.Join(dir, e.Name(), "nr_hugepages"))
+		if err != nil {
 			return nil, err
 		}
-		if p.Free, err = readInt(filepath.Join(dir, e.Name(), "free_hugepages")); err != nil {
+
+		p.Free, err = readInt(filepath.Join(dir, e.Name(), "free_hugepages"))
+		if err != nil {
 			return nil, err
 		}
+
 		if pools == nil {
 			pools = make(map[int64]HugePages)
 		}

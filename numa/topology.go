@@ -196,12 +196,17 @@ func (r *reader) node(id int, online []int) (Node, error) {
 	if err := readMeminfo(filepath.Join(dir, "meminfo"), &n); err != nil {
 		return n, err
 	}
-	if n.HugePages, err = readHugePages(filepath.Join(dir, "hugepages")); err != nil {
+
+	n.HugePages, err = readHugePages(filepath.Join(dir, "hugepages"))
+	if err != nil {
 		return n, err
 	}
-	if n.Distances, err = readDistances(filepath.Join(dir, "distance")); err != nil {
+
+	n.Distances, err = readDistances(filepath.Join(dir, "distance"))
+	if err != nil {
 		return n, err
 	}
+
 	n.Distances, err = onlineDistances(n.Distances, online)
 	return n, err
 }
@@ -237,12 +242,17 @@ func (r *reader) onlyNode() (Node, error) {
 // describe reads the cores, caches and sockets of n.
 func (r *reader) describe(n *Node) error {
 	var err error
-	if n.Cores, err = r.cores(n.CPUs); err != nil {
+
+	n.Cores, err = r.cores(n.CPUs)
+	if err != nil {
 		return err
 	}
-	if n.Caches, err = r.caches(n.CPUs); err != nil {
+
+	n.Caches, err = r.caches(n.CPUs)
+	if err != nil {
 		return err
 	}
+
 	n.Sockets, err = r.sockets(n.CPUs)
 	return err
 }

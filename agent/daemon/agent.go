@@ -169,7 +169,9 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 	if d := a.fence.Damage(); d != "" {
 		log.Error("controller epoch file is corrupted", "component", "agent", "err", d)
 	}
-	if a.recoverErr = a.recover(); a.recoverErr != nil {
+
+	a.recoverErr = a.recover()
+	if a.recoverErr != nil {
 		log.Error("recovery is incomplete", "component", "agent", "err", a.recoverErr)
 	}
 
@@ -184,9 +186,12 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 		return nil, errors.Join(err, j.Close())
 	}
 	a.records = monitor.NewRecords(a.probe, cfg.NodeName, sink, cfg.Records, log)
-	if a.sources, err = env.sources(&cfg, a.load.Owns); err != nil {
+
+	a.sources, err = env.sources(&cfg, a.load.Owns)
+	if err != nil {
 		return nil, errors.Join(err, j.Close())
 	}
+
 	a.trends = trend.NewBook()
 	a.wire(systemd, env.history(a))
 	return a, nil

@@ -39,7 +39,9 @@ func (a *Agent) wireHistory() {
 	})
 	if store := a.archive.Records(); store != nil {
 		a.records.KeepIn(store)
-		if a.statements.Stopped = a.gap.LastTick(); !a.statements.Stopped.IsZero() && !store.Exists() {
+
+		a.statements.Stopped = a.gap.LastTick()
+		if !a.statements.Stopped.IsZero() && !store.Exists() {
 			a.statements.Stopped = time.Now().Add(-history.Retention)
 		}
 	}

@@ -203,15 +203,22 @@ func declarationOf(in *agentpb.Declared, version string) (state.Declared, error)
 		d.Directories[i] = state.NamedPath{Name: p.GetName(), Path: p.GetPath()}
 	}
 	var err error
-	if d.Probe, err = probeSpecOf(in.GetProbe()); err != nil {
+
+	d.Probe, err = probeSpecOf(in.GetProbe())
+	if err != nil {
 		errs = append(errs, fmt.Errorf("probe: %w", err))
 	}
-	if d.Sessions, err = sessionsPolicyOf(in.GetSessions()); err != nil {
+
+	d.Sessions, err = sessionsPolicyOf(in.GetSessions())
+	if err != nil {
 		errs = append(errs, fmt.Errorf("sessions: %w", err))
 	}
-	if d.Statements, err = statementsOf(in.GetStatements()); err != nil {
+
+	d.Statements, err = statementsOf(in.GetStatements())
+	if err != nil {
 		errs = append(errs, fmt.Errorf("statements: %w", err))
 	}
+
 	return d, errors.Join(errs...)
 }
 

@@ -66,7 +66,8 @@ func (a *Agent) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.D
 	if r.GetAllDigests() {
 		digests = storedDigests
 	}
-	switch q.From = q.To.Add(-since); {
+	q.From = q.To.Add(-since)
+	switch {
 	case r.GetIncidents():
 		q.NoText = q.NoText || r.GetDetail() // the web UI polls for the titles, which need none of the large files of texts
 		return a.incidentsReply(ctx, q), nil

@@ -144,7 +144,8 @@ func loadTrend(steps []trend.Summary, from, to time.Time, active func(*trend.Sum
 	}
 	all := make([]float32, trendPoints)
 	for n := range all {
-		if all[n] = -1; covered[n] > 0 {
+		all[n] = -1
+		if covered[n] > 0 {
 			all[n] = float32(load[n] / covered[n])
 		}
 	}

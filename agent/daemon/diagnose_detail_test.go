@@ -88,7 +88,9 @@ func storedDay(b *testing.B, end time.Time) (*history.Archive, trend.Identity) {
 		snap, copied := busy(end.Add(time.Duration(n-3600)*trend.MaxGap), 30*n), digests
 		snap.Instances = snap.Instances[:1]
 		snap.Instances[0].Statements.Digests, snap.Instances[0].Statements.Time = copied[:], total
-		if config.Book.Add(snap); n%60 == 0 {
+
+		config.Book.Add(snap)
+		if n%60 == 0 {
 			history.New(config).Run(stopped) // stores the steps in memory
 		}
 	}

@@ -93,7 +93,8 @@ func (a *Agent) queryPlan(ctx context.Context, snap *state.Snapshot, r *agentpb.
 		reply.Unavailable = "plans are not enabled: set spec.probe.plans in the policy, or \"plans\" in the logins file, " +
 			"and keep digests on (see docs/plans.md)"
 	default:
-		if reply = a.plans.Request(ctx, &in.Instance, r.GetDigest(), r.GetRefresh()); reply == nil {
+		reply = a.plans.Request(ctx, &in.Instance, r.GetDigest(), r.GetRefresh())
+		if reply == nil {
 			return nil, reject.Refused(fmt.Errorf("the agent has no text of digest %s on %q: take a digest from the output of diagnose",
 				r.GetDigest(), x.Name))
 		}

@@ -90,7 +90,9 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 
 	if in != nil {
 		reply.Notes = append(reply.Notes, a.statements.Unrecorded(in, q.Filter.GetTraceId() != "")...)
-		if reply.NoTraces = !a.statements.ReadsTraces(); in.Statements != nil {
+
+		reply.NoTraces = !a.statements.ReadsTraces()
+		if in.Statements != nil {
 			reply.SlowThreshold = durationpb.New(in.Statements.Threshold)
 		}
 	}
@@ -110,9 +112,12 @@ func foundToPB(found recordstore.Result, x trend.Identity, node string) *agentpb
 		for u := range rec.Tables.All() {
 			out.Tables = append(out.Tables, sanitizeUTF8(u.String()))
 		}
-		if size += proto.Size(out); size > maxFoundBytes {
+
+		size += proto.Size(out)
+		if size > maxFoundBytes {
 			break
 		}
+
 		reply.Records = append(reply.Records, out)
 	}
 	for _, g := range found.Groups {

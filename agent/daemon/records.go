@@ -48,9 +48,12 @@ func (s *Server) checkRecordsRequest(r *agentpb.RecordsRequest) (id string, err 
 			return "", statusOf(reject.Invalid(fmt.Errorf("kind %q must be one of %q", k, known)))
 		}
 	}
-	if id, err = instanceFilter(snap, r.GetInstance()); err != nil {
+
+	id, err = instanceFilter(snap, r.GetInstance())
+	if err != nil {
 		return "", err
 	}
+
 	if snap.Probe.Mode == "off" {
 		return "", statusOf(reject.Refused(errors.New("statements are not recorded while the statement probe is off: " + snap.Probe.Detail)))
 	}

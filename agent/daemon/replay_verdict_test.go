@@ -41,7 +41,9 @@ func removeLogin(in *state.InstanceStatus) {
 		declared.Role, in.Declared = in.Active.Role, &declared
 		removeDigests(in, func(d state.Digest) bool { return slices.Contains(in.Active.Digests, d.ID) })
 	}
-	if in.Active = nil; in.Sessions != nil {
+
+	in.Active = nil
+	if in.Sessions != nil {
 		s := *in.Sessions
 		s.Sampled = slices.DeleteFunc(slices.Clone(s.Sampled), func(l state.NamedLoad) bool { return l.Dimension == state.LoadByWait })
 		if s.Blocking != nil && !s.Blocking.Guess {

@@ -133,9 +133,12 @@ func TestVersion1ResizeIsAtomicAcrossCrashes(t *testing.T) {
 	dies := 0
 	r.Files.Write = func(fd int, file, value string) error {
 		err := fakecgroup.Write(fd, file, value)
-		if dies--; dies == 0 {
+
+		dies--
+		if dies == 0 {
 			runtime.Goexit()
 		}
+
 		return err
 	}
 	r.uses(400<<20, 400<<20)

@@ -26,12 +26,17 @@ func (s *Server) applyResize(ctx context.Context, r *agentpb.ApplyRequest, d *ag
 		out, z, err = s.agent.resizes.Abort(r.GetInstance())
 	} else {
 		var want resize.Spec
-		if want, err = resizeSpecOf(d); err != nil {
+
+		want, err = resizeSpecOf(d)
+		if err != nil {
 			return nil, reject.Invalid(fmt.Errorf("resize %q: %w", r.GetInstance(), err))
 		}
+
 		o := resize.Options{Force: r.GetForce(), Raw: r.GetRaw(), AboveRed: r.GetAboveRed(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid()}
 		began := time.Now()
-		if out, z, err = s.agent.resizes.Start(ctx, r.GetUid(), r.GetInstance(), want, o); z == nil && !o.DryRun {
+
+		out, z, err = s.agent.resizes.Start(ctx, r.GetUid(), r.GetInstance(), want, o)
+		if z == nil && !o.DryRun {
 			s.agent.resizes.CountRequest(began, err)
 		}
 	}
@@ -50,7 +55,8 @@ func resizeSpecOf(d *agentpb.Resize) (resize.Spec, error) {
 		Cache: d.GetCache(), AtOnce: d.GetAtOnce(),
 	}
 	if d.Timeout != nil {
-		if want.Timeout = d.GetTimeout().AsDuration(); d.Timeout.CheckValid() != nil || want.Timeout <= 0 || want.Timeout > resize.Retention {
+		want.Timeout = d.GetTimeout().AsDuration()
+		if d.Timeout.CheckValid() != nil || want.Timeout <= 0 || want.Timeout > resize.Retention {
 			return want, fmt.Errorf("the timeout must be above 0 and at most %v", resize.Retention)
 		}
 	}

@@ -127,9 +127,12 @@ func (r *ruled) Write(fd int, file, value string) error {
 	if is > was && r.lowered {
 		breaks("what grows comes before what shrinks")
 	}
-	if r.lowered = r.lowered || is < was; is < was && strings.HasPrefix(file, "memory.") && is < r.floor {
+
+	r.lowered = r.lowered || is < was
+	if is < was && strings.HasPrefix(file, "memory.") && is < r.floor {
 		breaks("no memory limit shrinks below the floor")
 	}
+
 	err = fakecgroup.Write(fd, file, value)
 	for _, resource := range []string{"cpu", "memory"} {
 		if own := r.has("db/orders", resource); own != noLimit && own > r.has("db", resource) {

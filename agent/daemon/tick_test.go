@@ -23,7 +23,9 @@ func TestEveryTickHasTheRunDelayOfTheThreads(t *testing.T) {
 		for second := range 30 {
 			fakenode.Write(t, filepath.Join(f.Root, "proc/4242/schedstat"), fmt.Sprintf("0 %d 0\n", time.Duration(second)*perSecond))
 			time.Sleep(time.Second)
-			if a.tick(t.Context()); second >= 15 {
+
+			a.tick(t.Context())
+			if second >= 15 {
 				require.InEpsilon(t, perSecond, a.Snapshot().Instances[0].Interval.RunDelay, 0.01)
 			}
 		}

@@ -248,9 +248,12 @@ func newSkew(spec *ebpf.CollectionSpec, name string, r change.ClockRule, at *pro
 		return nil, fmt.Errorf("load the BPF programs for clock skew: %w", err)
 	}
 	var err error
-	if s.probes, err = defineProbes(name, at, s.objects.OnClockCall, s.objects.OnClockReturn); err != nil {
+
+	s.probes, err = defineProbes(name, at, s.objects.OnClockCall, s.objects.OnClockReturn)
+	if err != nil {
 		return nil, errors.Join(err, s.objects.Close())
 	}
+
 	return s, nil
 }
 

@@ -100,9 +100,12 @@ func (f *ClockFaults) skewSelf(check func(name string) error) error {
 func clockSelfTest() error {
 	tells := func(seconds, microseconds int64) error {
 		var t unix.Timeval
-		if fakeGettimeofday(&t, 0, 0, &t); t.Sec != seconds || t.Usec != microseconds {
+
+		fakeGettimeofday(&t, 0, 0, &t)
+		if t.Sec != seconds || t.Usec != microseconds {
 			return fmt.Errorf("the self-test read the time %d.%06d, want %d.%06d", t.Sec, t.Usec, seconds, microseconds)
 		}
+
 		return nil
 	}
 	f := NewClockFaults("/proc")

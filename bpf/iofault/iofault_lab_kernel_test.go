@@ -343,7 +343,9 @@ func ioAgent() {
 	}
 	if err == nil {
 		var f *IOFaults
-		if f, err = OpenIOFaults(); err == nil {
+
+		f, err = OpenIOFaults()
+		if err == nil {
 			err = errors.Join(f.Set("agent", r), f.Renew(time.Minute))
 		}
 	}

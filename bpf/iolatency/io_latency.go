@@ -134,9 +134,12 @@ func (t *IOLatency) load() (block, fsync error) {
 		for _, n := range names {
 			delete(reduced.Programs, n)
 		}
-		if t.coll, err = kernel.NewCollection(reduced); err != nil {
+
+		t.coll, err = kernel.NewCollection(reduced)
+		if err != nil {
 			return fmt.Errorf("load: %w", err)
 		}
+
 		t.syncs = t.coll
 		return nil
 	}
@@ -150,7 +153,9 @@ func (t *IOLatency) load() (block, fsync error) {
 		if both == nil {
 			return nil, nil
 		}
-		if block = without(fsyncPrograms...); block == nil {
+
+		block = without(fsyncPrograms...)
+		if block == nil {
 			return nil, both
 		}
 	}

@@ -65,9 +65,12 @@ func (t *IOLatency) loadSyncCalls() error {
 	if kernel.AllocatesOnDemand() {
 		spec.Maps["io_histograms"].Flags |= unix.BPF_F_NO_PREALLOC // only the agent adds entries
 	}
-	if t.syncs, err = kernel.NewCollection(spec); err != nil {
+
+	t.syncs, err = kernel.NewCollection(spec)
+	if err != nil {
 		return fmt.Errorf("load: %w", err)
 	}
+
 	child, err := kernel.ChildPIDOffset("/sys/kernel")
 	if err != nil {
 		return err

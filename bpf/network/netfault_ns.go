@@ -203,9 +203,11 @@ func (n *NamespaceFaults) Refresh() error {
 // Ended returns why a fault no longer covers all of the instance's traffic, or "".
 func (n *NamespaceFaults) Ended(r change.NetRule) (reason string) {
 	_ = n.with(&r, func(f *namespaceFault) error {
-		if reason = f.ended; r.Sockets != nil && cgroupGone(r.Sockets) {
+		reason = f.ended
+		if r.Sockets != nil && cgroupGone(r.Sockets) {
 			reason = fmt.Sprintf("the instance in cgroup %s has stopped, and its successor would not be affected", r.Sockets.Path)
 		}
+
 		return nil
 	})
 	return reason

@@ -109,13 +109,17 @@ func (ns *namespace) install(r change.NetRule) (a *attachment, err error) {
 	}
 	a = &attachment{links: map[int]bool{}, appeared: map[int]time.Time{}}
 	if r.Holds() {
-		if a.queue, err = ns.addQueue(&r); err != nil {
+		a.queue, err = ns.addQueue(&r)
+		if err != nil {
 			return nil, err
 		}
 	}
-	if a.netGate, err = loadGate(r, a.queue); err != nil {
+
+	a.netGate, err = loadGate(r, a.queue)
+	if err != nil {
 		return nil, err
 	}
+
 	if err := ns.attach(a); err != nil {
 		return nil, errors.Join(err, a.objs.Close())
 	}

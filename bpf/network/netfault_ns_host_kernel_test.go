@@ -43,7 +43,9 @@ func runHostServer() {
 		switch f := strings.Fields(lines.Text()); f[0] {
 		case "listen": // ADDRESS
 			var l net.Listener
-			if l, err = net.Listen("tcp", f[1]); err == nil {
+
+			l, err = net.Listen("tcp", f[1])
+			if err == nil {
 				go serveEcho(l)
 			}
 		case "dial": // NAME NETWORK ADDRESS TIMEOUT

@@ -44,9 +44,12 @@ func insideOf(pod string, do func() error) (err error) {
 	}
 	proc.OnDiscardedThread(func() {
 		var ns netns.NsHandle
-		if ns, err = netns.GetFromName(pod); err != nil {
+
+		ns, err = netns.GetFromName(pod)
+		if err != nil {
 			return
 		}
+
 		defer ns.Close()
 		if err = netns.Set(ns); err == nil {
 			err = do()

@@ -136,10 +136,13 @@ type netPair struct {
 func inNetPair(fn func(*netPair) error) (err error) {
 	proc.OnDiscardedThread(func() {
 		var p *netPair
-		if p, err = newNetPair(); err != nil {
+
+		p, err = newNetPair()
+		if err != nil {
 			err = fmt.Errorf("temporary test network: %w", err)
 			return
 		}
+
 		defer p.far.Close()
 		defer p.close()
 		err = fn(p)
@@ -182,17 +185,23 @@ func newNetPair() (_ *netPair, err error) {
 	if err := bringUp(farName, farIP); err != nil {
 		return nil, err
 	}
-	if p.to, err = net.ListenUDP("udp4", &net.UDPAddr{IP: farIP}); err != nil {
+
+	p.to, err = net.ListenUDP("udp4", &net.UDPAddr{IP: farIP})
+	if err != nil {
 		return nil, err
 	}
+
 	if err := netns.Set(near); err != nil {
 		p.close()
 		return nil, fmt.Errorf("enter near namespace: %w", err)
 	}
-	if p.from, err = net.DialUDP("udp4", nil, p.to.LocalAddr().(*net.UDPAddr)); err != nil {
+
+	p.from, err = net.DialUDP("udp4", nil, p.to.LocalAddr().(*net.UDPAddr))
+	if err != nil {
 		p.close()
 		return nil, err
 	}
+
 	return p, nil
 }
 

@@ -39,12 +39,17 @@ func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Durat
 	if sa.syscalls {
 		a.PID = int(key >> 32)
 	}
-	if a.Running = running; running {
+
+	a.Running = running
+	if running {
 		a.Age = max(0, now-time.Duration(c.Started))
 	}
-	if a.Unreadable = isUnreadable(c); inTransaction(c) && !a.Unreadable {
+
+	a.Unreadable = isUnreadable(c)
+	if inTransaction(c) && !a.Unreadable {
 		a.Transaction, a.TransactionAge = c.Transaction, max(1, now-time.Duration(c.Transaction))
 	}
+
 	return a
 }
 

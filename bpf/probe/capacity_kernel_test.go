@@ -89,7 +89,8 @@ func (l *neighborLab) prepared(t *testing.T) {
 	const batch, n = 20, 2 * instancePrepared
 	var request string
 	for i := 1; i <= n; i++ {
-		if request += pgParse(fmt.Sprint("S_", i), "SELECT 1"); i%batch == 0 {
+		request += pgParse(fmt.Sprint("S_", i), "SELECT 1")
+		if i%batch == 0 {
 			require.NoError(t, pool.Ask([]byte(request+pgSync()), slices.Concat(wire.PG('1', ""), wire.PG('Z', "I"))))
 			request = ""
 		}

@@ -59,9 +59,12 @@ func openRing(m *ebpf.Map) (source, error) {
 		return nil, fmt.Errorf("duplicate the ring buffer's descriptor: %w", err)
 	}
 	s := &ringSource{file: os.NewFile(uintptr(fd), "events")}
-	if s.poller, err = s.file.SyscallConn(); err == nil {
+
+	s.poller, err = s.file.SyscallConn()
+	if err == nil {
 		s.r, err = ringbuf.NewReader(m)
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, s.file.Close())
 	}

@@ -107,7 +107,9 @@ func (table *queryCoreShapeTable) sqlShape(text []byte, postgres bool) uint64 {
 		output := [2]byte{b, byte(step >> shapeMarkerShift)}
 		for _, out := range output[:step&shapeEmits] {
 			word |= uint64(out) << (8 * kept)
-			if kept++; kept == 8 {
+
+			kept++
+			if kept == 8 {
 				hash, word, kept = mix(hash, word), 0, 0
 			}
 		}
@@ -148,10 +150,13 @@ func (w words) bsonShape() uint64 {
 			break
 		}
 		hash = mix(hash, word&(1<<(8*k)-1)|uint64(k+1)<<56)
-		if at += k; !ends {
+
+		at += k
+		if !ends {
 			inside = true
 			continue
 		}
+
 		at++
 		if !inside && k == 0 {
 			depth--
@@ -169,7 +174,9 @@ func (w words) bsonShape() uint64 {
 			hash = mix(hash, uint64(uint32(w.at(at))))
 		default:
 			var known bool
-			if size, known = bsonSize(kind, uint32(w.at(at))); !known {
+
+			size, known = bsonSize(kind, uint32(w.at(at)))
+			if !known {
 				return 0
 			}
 		}

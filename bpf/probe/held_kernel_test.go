@@ -201,9 +201,12 @@ func (l *heldLab) hanging(t *testing.T) {
 		require.NoError(c, err)
 		require.Len(c, running[w.ID], 1)
 		r := running[w.ID][0]
-		if age = r.Age; l.timer.syscalls { // the text is read with the reply
+
+		age = r.Age
+		if l.timer.syscalls { // the text is read with the reply
 			return
 		}
+
 		require.Equal(c, l.hangsAs, r.Operation)
 		l.heard.whilePaused(func() {
 			require.NotEmpty(c, l.heard.byHash[r.Hash])

@@ -72,9 +72,12 @@ func copyHeld(path string, protocol Protocol, anchor uint64) (heldCopy, error) {
 		return heldCopy{}, errNoCopy
 	}
 	copied := heldCopy{heldRequest: request}
-	if copied.padded, err = copyPadded(memory, request.address, int(request.size)); err != nil {
+
+	copied.padded, err = copyPadded(memory, request.address, int(request.size))
+	if err != nil {
 		return copied, err
 	}
+
 	if after, err := findHeld(memory, protocol, anchor); err != nil || after != request {
 		return copied, errNoCopy
 	}

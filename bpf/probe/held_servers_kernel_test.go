@@ -162,9 +162,12 @@ func (s *standIn) serveMySQL(conn net.Conn) {
 	login, err := c.read()
 	if len(login) == len(sslRequest()) {
 		encrypted := tls.Server(c.conn, s.config)
-		if c.use(encrypted); !s.foreign {
+
+		c.use(encrypted)
+		if !s.foreign {
 			c.tls = encrypted
 		}
+
 		_, err = c.read()
 	}
 	if err != nil {
@@ -176,7 +179,8 @@ func (s *standIn) serveMySQL(conn net.Conn) {
 		if err != nil {
 			return
 		}
-		switch c.command = command; command[0] {
+		c.command = command
+		switch command[0] {
 		case comStmtClose:
 		case comStmtPrepare:
 			c.send("\x00" + string(binary.LittleEndian.AppendUint32(nil, prepared)) + strings.Repeat("\x00", 7))
@@ -258,9 +262,12 @@ func (s *standIn) serveMongo(conn net.Conn) {
 			return
 		}
 		work := &standInWork{request: start}
-		if w.work = work; !s.foreign {
+
+		w.work = work
+		if !s.foreign {
 			work.workflow = w
 		}
+
 		if answer := s.answerMongo(request); request[16]&wire.MongoMoreToCome == 0 {
 			w.send(request, answer)
 		}

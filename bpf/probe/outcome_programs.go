@@ -58,9 +58,12 @@ func (or *outcomeReader) attachOutcomes() error {
 	unused := map[string]bool{auditProgram: or.syscalls, readHook: !or.syscalls, releaseHook: or.mode != ModeFentry}
 	maps.DeleteFunc(spec.Programs, func(name string, _ *ebpf.ProgramSpec) bool { return unused[name] })
 	o := &or.outcomes
-	if o.coll, err = or.loadWithSharedMaps(spec); err != nil {
+
+	o.coll, err = or.loadWithSharedMaps(spec)
+	if err != nil {
 		return fmt.Errorf("load: %w", err)
 	}
+
 	copier, err := attachOutcomeHook(spec, o.coll, copyHook)
 	if err != nil {
 		return err

@@ -44,9 +44,11 @@ func eachOutcomeLab(t *testing.T, db *dbserver.Database, p Protocol, test func(*
 }
 
 func (l *outcomeLab) watch(t *testing.T) {
-	if l.watched.ID = t.Name(); l.pids != nil {
+	l.watched.ID = t.Name()
+	if l.pids != nil {
 		l.watched.PIDs = l.pids()
 	}
+
 	require.NoError(t, l.timer.Set([]Watched{l.watched}))
 }
 

@@ -47,7 +47,9 @@ func (re *registry) eachTraffic(f func(*watchedServer, *queryCoreServerTraffic))
 		row := &b.rows[server.slot%maxServers]
 		if b.byKey || row.Slot != server.slot {
 			var err error
-			if *row, err = re.trafficOf(server); err != nil {
+
+			*row, err = re.trafficOf(server)
+			if err != nil {
 				return err
 			}
 		}

@@ -94,9 +94,12 @@ func (pr *programs) openFentry() error {
 	if err := spec.Variables["recv_args"].Set(args); err != nil {
 		return fmt.Errorf("set recv_args: %w", err)
 	}
-	if pr.coll, err = newTimerCollection(spec, pr.capacity); err != nil {
+
+	pr.coll, err = newTimerCollection(spec, pr.capacity)
+	if err != nil {
 		return fmt.Errorf("load core program: %w", err)
 	}
+
 	return pr.attach()
 }
 

@@ -105,11 +105,14 @@ func (t *threadSampler) readCounters(r *threadRequest) (old, now threadCounters)
 	_, _ = fmt.Sscan(read, &now.read)
 	_, _ = fmt.Sscan(string(t.read(thread, "schedstat")), &now.ran, &now.delay)
 	last, known := t.lastReading(r)
-	if old = last.threadCounters; !known {
+
+	old = last.threadCounters
+	if !known {
 		// The probe does not save the run time, so the first sample assumes that the thread has not slept.
 		old = threadCounters{at: r.served, delay: r.delay, read: r.read}
 		old.ran = now.ran - (now.at - old.at) + (now.delay - old.delay)
 	}
+
 	return old, now
 }
 

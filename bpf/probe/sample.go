@@ -221,12 +221,17 @@ func (sa *sampler) addRunning(x *serverSample, key uint64, c *queryCoreConnectio
 		Blocked: c.Stalled != 0, Connection: key, Queued: time.Duration(c.Spent.Queued),
 	}
 	var known bool
-	if r.Waits, known = waitsWithoutThread(c, &x.Watched); !known {
+
+	r.Waits, known = waitsWithoutThread(c, &x.Watched)
+	if !known {
 		x.threads = append(x.threads, threadRequestOf(c, len(x.running)))
 	}
-	if r.Digest, known = sa.runningDigest(x, r.Hash); !known && c.Operation == operationTLS {
+
+	r.Digest, known = sa.runningDigest(x, r.Hash)
+	if !known && c.Operation == operationTLS {
 		r.Digest = DigestTLS
 	}
+
 	x.running = append(x.running, r)
 }
 

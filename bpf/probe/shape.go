@@ -288,7 +288,9 @@ func (s shapeState) nameStep(b byte) shapeStep {
 	case s.token == inQuotedName:
 	case s.token != afterName && part:
 		step.keep = s.token != inName && b >= 'a' && b <= 'z'
-		if step.next.token = inName; step.keep {
+
+		step.next.token = inName
+		if step.keep {
 			step.next.token = inNamePrefix
 		}
 	case b != 0 && b != ';' && !isBlank(b):
@@ -410,7 +412,8 @@ func (s shapeState) phraseStep(b byte) (shapeStep, bool) {
 		step := s.keep(atWord)
 		switch {
 		case phrase != wanted:
-			if step.next.phrase = phrase; b == ' ' {
+			step.next.phrase = phrase
+			if b == ' ' {
 				step.next.token = atBorder
 			}
 		case s.context == inLaterRow:

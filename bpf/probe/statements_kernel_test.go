@@ -109,9 +109,11 @@ func requireCounts(t *testing.T, s *Statements, id string, want counts) {
 	t.Helper()
 	var got counts
 	for began := time.Now(); time.Since(began) < 45*time.Second; {
-		if got = read(t, s, id); fmt.Sprint(got) == fmt.Sprint(want) {
+		got = read(t, s, id)
+		if fmt.Sprint(got) == fmt.Sprint(want) {
 			return
 		}
+
 		time.Sleep(20 * time.Millisecond)
 	}
 	require.Equal(t, want, got)

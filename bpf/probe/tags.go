@@ -54,7 +54,8 @@ func (f TagForm) patterns() []tagPattern {
 		literal, field, found := strings.Cut(rest, "{")
 		var name string
 		name, rest, _ = strings.Cut(field, "}")
-		switch p.elements += literal; {
+		p.elements += literal
+		switch {
 		case name != "":
 			p.elements, p.names = p.elements+string(bareField), append(p.names, name)
 		case found:
@@ -132,7 +133,8 @@ func (a *automaton) advance(tags string, b byte) (active []string, keep bool) {
 			active, keep = append(active, rest), keep || rest[0] < droppedField
 			quoted = quoted || rest[0] == quotedField
 		case rest[0] == b:
-			if keep = true; len(rest) > 1 {
+			keep = true
+			if len(rest) > 1 {
 				active = append(active, rest[1:])
 			}
 		}
@@ -203,7 +205,9 @@ func (a *automaton) tagsOf(comment []byte, leading bool) (tags []Tag) {
 		for i := range a.patterns {
 			if p := &a.patterns[i]; p.form.Key != "" || leading {
 				found, rest := p.match(comment)
-				if tags = append(tags, found...); len(found) > 0 && p.form.Key != "" && rest != nil {
+
+				tags = append(tags, found...)
+				if len(found) > 0 && p.form.Key != "" && rest != nil {
 					next = rest
 				}
 			}
@@ -225,9 +229,12 @@ func newAutomaton(forms []TagForm) *automaton {
 	}
 	// The states keep their rows, and so texts without tags keep their hashes.
 	_, states := baseShapes()
-	if a.table, _ = buildShapes(slices.Clone(states), a.step); a.table == nil {
+
+	a.table, _ = buildShapes(slices.Clone(states), a.step)
+	if a.table == nil {
 		return nil
 	}
+
 	return a
 }
 

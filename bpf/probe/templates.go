@@ -51,12 +51,15 @@ func (tt *templateTable) Templates() (map[string][]Template, error) {
 			last = new(templateReading)
 			tt.readings[k] = last
 		}
-		if last.unchanged++; id == "" || v.Outcomes == last.value.Outcomes && last.unchanged >= templateRetention {
+
+		last.unchanged++
+		if id == "" || v.Outcomes == last.value.Outcomes && last.unchanged >= templateRetention {
 			errs = append(errs, kernel.Take(m, new(k), v))
 			delete(tt.readings, k)
 		} else {
 			use.add(k.Slot, 1)
 		}
+
 		if id != "" && v.Outcomes != last.value.Outcomes {
 			all[id] = append(all[id], v.since(&last.value, k.Digest != templateOther))
 			*last = templateReading{value: *v}

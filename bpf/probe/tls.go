@@ -303,11 +303,14 @@ func (tr *tlsReader) loadTLS() error {
 			return fmt.Errorf("load program for TLS: %w", err)
 		}
 		t.coll, t.spec = coll, spec
-		if t.trap, err = t.try(); err != nil {
+
+		t.trap, err = t.try()
+		if err != nil {
 			coll.Close()
 			t.coll = nil
 			return fmt.Errorf("test a uprobe on the agent itself: %w", err)
 		}
+
 		return nil
 	}()
 	return t.failed

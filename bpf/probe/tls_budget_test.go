@@ -32,9 +32,12 @@ func (s *simulatedTarget) run(load float64, d time.Duration) time.Duration {
 	for wait, ok := tlsIdlePoll, true; s.now.Sub(began) < d; {
 		spend(wait)
 		s.attached += wait
-		if wait, ok = s.account.poll(s.cost, s.now); ok {
+
+		wait, ok = s.account.poll(s.cost, s.now)
+		if ok {
 			continue
 		}
+
 		stopped := s.now
 		spend(switchTime)
 		s.now = s.now.Add(s.account.end(s.cost, stopped, s.now))

@@ -16,15 +16,20 @@ func (tr *tlsReader) readInPlace(server *watchedServer) (needsUprobes bool, err 
 	t := &server.tls
 	// The counters of a new server are those of its slot's previous one, until Set resets them.
 	if previous := tr.servers[server.ID]; previous != nil && previous.slot == server.slot {
-		if traffic, err = tr.trafficOf(server); err != nil {
+		traffic, err = tr.trafficOf(server)
+		if err != nil {
 			return false, err
 		}
+
 		t.need, t.library = previous.tls.need, previous.tls.library
 	}
 	t.inPlace, t.verified = true, traffic.TlsVerified > 0
-	if t.need = t.need.after(&traffic.Demand, tr.tls.now()); t.need.wanted {
+
+	t.need = t.need.after(&traffic.Demand, tr.tls.now())
+	if t.need.wanted {
 		t.NeededBy = neededBy(&traffic.Demand)
 	}
+
 	// Until a connection is verified, only the library indicates that it will be.
 	if t.library == "" {
 		switch lib, err := findLibssl(tr.proc, server.PIDs); {

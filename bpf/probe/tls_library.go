@@ -48,9 +48,12 @@ func openLibrary(lib *library, prefix string) (*libraryCode, error) {
 		return nil, err
 	}
 	code := &libraryCode{file: file}
-	if code.functions, err = kernel.Functions(file, prefix); err == nil {
+
+	code.functions, err = kernel.Functions(file, prefix)
+	if err == nil {
 		err = code.check(lib)
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}

@@ -96,15 +96,22 @@ type tlsProbes struct {
 // startTLS attaches to an open library, which it takes over, and keeps the probes within their budget.
 func (tr *tlsReader) startTLS(code *libraryCode, pid int) *tlsProbes {
 	p := &tlsProbes{code: code, pid: pid, stop: make(chan struct{})}
-	if p.err = tr.loadTLS(); p.err != nil {
+
+	p.err = tr.loadTLS()
+	if p.err != nil {
 		return p
 	}
-	if p.entries, p.err = tr.tls.loadEntries(); p.err != nil {
+
+	p.entries, p.err = tr.tls.loadEntries()
+	if p.err != nil {
 		return p
 	}
-	if p.err = p.attach(tr.tls.coll); p.err != nil {
+
+	p.err = p.attach(tr.tls.coll)
+	if p.err != nil {
 		return p
 	}
+
 	p.reading.Store(true)
 	budget := tr.tls.budget.orDefault()
 	p.running.Go(func() { tr.sliceTLS(p, budget) })

@@ -146,9 +146,12 @@ func (pr *programs) openSockets() error {
 	if err := spec.Variables["with_fentry"].Set(uint8(boolean(fentry))); err != nil {
 		return fmt.Errorf("set with_fentry: %w", err)
 	}
-	if pr.coll, err = newTimerCollection(spec, pr.capacity); err != nil {
+
+	pr.coll, err = newTimerCollection(spec, pr.capacity)
+	if err != nil {
 		return fmt.Errorf("load socket program: %w", err)
 	}
+
 	return pr.attach()
 }
 
@@ -187,9 +190,12 @@ func (pr *programs) attachSyscalls(spec *ebpf.CollectionSpec) error {
 	if err != nil {
 		return err
 	}
-	if pr.coll, err = newTimerCollection(spec, pr.capacity); err != nil {
+
+	pr.coll, err = newTimerCollection(spec, pr.capacity)
+	if err != nil {
 		return fmt.Errorf("load system call program: %w", err)
 	}
+
 	for step, name := range stepPrograms() {
 		if err := pr.coll.Maps["steps"].Put(step, pr.coll.Programs[name]); err != nil {
 			return fmt.Errorf("chain %s: %w", name, err)
@@ -237,7 +243,9 @@ func (pr *programs) attachRepeat() error {
 func (pr *programs) writeSettings(value queryCoreQuerySettings) error {
 	if pr.syscalls {
 		var err error
-		if value.ChildPid, err = kernel.ChildPIDOffset("/sys/kernel"); err != nil {
+
+		value.ChildPid, err = kernel.ChildPIDOffset("/sys/kernel")
+		if err != nil {
 			return err
 		}
 	}

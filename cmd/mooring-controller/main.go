@@ -114,38 +114,49 @@ func start(ctx context.Context, s settings, log *slog.Logger) error {
 	}
 	s.Config, s.Log = config, log
 	if s.page != "" {
-		if s.Page, err = daemon.ListenPage(s.page, s.pageTLS); err != nil {
+		s.Page, err = daemon.ListenPage(s.page, s.pageTLS)
+		if err != nil {
 			return startup.Failure(err)
 		}
+
 		defer s.Page.Close()
 	}
 	if s.webhook != "" {
-		if s.Webhook, err = daemon.ListenWebhook(s.webhook); err != nil {
+		s.Webhook, err = daemon.ListenWebhook(s.webhook)
+		if err != nil {
 			return startup.Failure(err)
 		}
+
 		defer s.Webhook.Close()
 	}
 	if s.admission != "" {
-		if s.Admission, err = daemon.ListenWebhook(s.admission); err != nil {
+		s.Admission, err = daemon.ListenWebhook(s.admission)
+		if err != nil {
 			return startup.Failure(err)
 		}
+
 		defer s.Admission.Close()
 	}
 	if s.users != "" {
-		if s.Users, err = daemon.ListenWebhook(s.users); err != nil {
+		s.Users, err = daemon.ListenWebhook(s.users)
+		if err != nil {
 			return startup.Failure(err)
 		}
+
 		defer s.Users.Close()
 	}
 	if s.metricsTLS != "" {
-		if s.MetricsGuard, err = metricsauth.New(metricsauth.Options{TLSDir: s.metricsTLS, Kubeconfig: s.kubeconfig}, log); err != nil {
+		s.MetricsGuard, err = metricsauth.New(metricsauth.Options{TLSDir: s.metricsTLS, Kubeconfig: s.kubeconfig}, log)
+		if err != nil {
 			return startup.Failure(err)
 		}
 	}
 	if s.extender != "" {
-		if s.Extender, err = daemon.ListenExtender(s.extender, s.extenderTLS); err != nil {
+		s.Extender, err = daemon.ListenExtender(s.extender, s.extenderTLS)
+		if err != nil {
 			return startup.Failure(err)
 		}
+
 		defer s.Extender.Close()
 	}
 	c, err := daemon.New(s.Options)

@@ -29,9 +29,12 @@ func (c *Controller) awaitVersion(ctx context.Context) (server *version.Version)
 		if err != nil {
 			return err
 		}
-		if server, err = version.ParseGeneric(info.GitVersion); err != nil {
+
+		server, err = version.ParseGeneric(info.GitVersion)
+		if err != nil {
 			return err
 		}
+
 		if c.opts.Admission == nil && server.LessThan(version.MajorMinor(1, 30)) {
 			return fmt.Errorf("no admission policy protects Mooring's resources on Kubernetes %s: run `kubectl mooring "+
 				"install`, or add the Kustomize components before-1.30 and before-1.30/controller", server)

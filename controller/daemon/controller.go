@@ -149,26 +149,39 @@ func New(o Options) (*Controller, error) {
 		Identity: o.Identity, KeyFile: filepath.Join(o.TLSDir, "tls.key"), NodeTopologies: o.NodeTopologies,
 		RequireVerified: o.RequireVerified,
 	}
-	if d.Prometheus, err = experiment.NewQuerier(o.Prometheus.URL, o.Prometheus.TokenFile, o.Prometheus.CAFile); err != nil {
+
+	d.Prometheus, err = experiment.NewQuerier(o.Prometheus.URL, o.Prometheus.TokenFile, o.Prometheus.CAFile)
+	if err != nil {
 		return nil, err
 	}
+
 	if o.Reports != "" {
-		if d.Archive, err = archive.Open(o.Reports); err != nil {
+		d.Archive, err = archive.Open(o.Reports)
+		if err != nil {
 			return nil, fmt.Errorf("report archive: %w", err)
 		}
 	}
-	if d.WebhookPort, err = tcpPort(o.Webhook); err != nil {
+
+	d.WebhookPort, err = tcpPort(o.Webhook)
+	if err != nil {
 		return nil, fmt.Errorf("webhook: %w", err)
 	}
-	if d.AdmissionPort, err = tcpPort(o.Admission); err != nil {
+
+	d.AdmissionPort, err = tcpPort(o.Admission)
+	if err != nil {
 		return nil, fmt.Errorf("admission webhook: %w", err)
 	}
-	if d.UsersPort, err = tcpPort(o.Users); err != nil {
+
+	d.UsersPort, err = tcpPort(o.Users)
+	if err != nil {
 		return nil, fmt.Errorf("webhook that records users: %w", err)
 	}
-	if d.ExtenderPort, err = tcpPort(o.Extender); err != nil {
+
+	d.ExtenderPort, err = tcpPort(o.Extender)
+	if err != nil {
 		return nil, fmt.Errorf("extender: %w", err)
 	}
+
 	c.r = wiring.New(d)
 	c.registerDiagnosis()
 	c.registerAudit()
@@ -331,7 +344,8 @@ func (c *Controller) newCluster(ctx context.Context, server *version.Version) (c
 	}
 	recorder := events.EventRecorder(cl.GetEventRecorder(eventSource))
 	if before119 {
-		if recorder, err = c.coreEventRecorder(ctx, cl.GetScheme()); err != nil {
+		recorder, err = c.coreEventRecorder(ctx, cl.GetScheme())
+		if err != nil {
 			return nil, err
 		}
 	}

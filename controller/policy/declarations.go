@@ -36,9 +36,12 @@ func (sy *Syncer) Declarations(ctx context.Context, node string) (*agentpb.Polic
 		all, known := policies[pod.Namespace]
 		if !known {
 			var err error
-			if all, err = sy.inventory.Policies(ctx, pod.Namespace, kube.NoCopy); err != nil {
+
+			all, err = sy.inventory.Policies(ctx, pod.Namespace, kube.NoCopy)
+			if err != nil {
 				return nil, err
 			}
+
 			policies[pod.Namespace] = all
 		}
 		if p := inventory.PolicyOf(all, pod); p != nil {
@@ -54,15 +57,22 @@ func (sy *Syncer) Declarations(ctx context.Context, node string) (*agentpb.Polic
 		return cmp.Or(cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetPod(), b.GetPod()))
 	})
 	var err error
-	if out.Lines, err = sy.thresholdsOf(ctx, node); err != nil {
+
+	out.Lines, err = sy.thresholdsOf(ctx, node)
+	if err != nil {
 		return nil, err
 	}
-	if out.Isolation, err = sy.isolationOf(ctx, node, byPod); err != nil {
+
+	out.Isolation, err = sy.isolationOf(ctx, node, byPod)
+	if err != nil {
 		return nil, err
 	}
-	if out.Gateways, err = sy.gatewayTexts(ctx, pods.Items, policies, byPod); err != nil {
+
+	out.Gateways, err = sy.gatewayTexts(ctx, pods.Items, policies, byPod)
+	if err != nil {
 		return nil, err
 	}
+
 	out.Digest = digest(out)
 	return out, nil
 }

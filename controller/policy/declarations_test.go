@@ -124,7 +124,9 @@ func TestAuditGapsUnderTLS(t *testing.T) {
 			got := hiddenByTLS(p, c.in)
 			require.Equal(t, c.want == "", got == "", got)
 			require.Contains(t, got, c.want)
-			if p.Spec.Engine = "ferretdb"; c.want == "set statements.tlsText" {
+
+			p.Spec.Engine = "ferretdb"
+			if c.want == "set statements.tlsText" {
 				require.Contains(t, hiddenByTLS(p, c.in), "audit: [all]", "no other way is open there")
 			}
 		})

@@ -26,9 +26,12 @@ func summarizeHealth(st *v1alpha1.DatabasePolicyStatus) {
 	worstFirst := slices.SortedStableFunc(slices.Values(st.Instances), func(a, b v1alpha1.InstanceStatus) int {
 		return slices.Index(order, a.Health) - slices.Index(order, b.Health)
 	})
-	if st.Health = ""; len(worstFirst) > 0 {
+
+	st.Health = ""
+	if len(worstFirst) > 0 {
 		st.Health = worstFirst[0].Health
 	}
+
 	if len(worstFirst) > v1alpha1.MaxTargets {
 		st.Instances = worstFirst[:v1alpha1.MaxTargets]
 		slices.SortFunc(st.Instances, func(a, b v1alpha1.InstanceStatus) int { return cmp.Compare(a.Pod, b.Pod) })

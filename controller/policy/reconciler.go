@@ -239,9 +239,12 @@ func (r *Reconciler) describeMember(ctx context.Context, p *v1alpha1.DatabasePol
 	}
 	if lacks == nil {
 		var err error
-		if lacks, err = r.checkApplied(ctx, p, m, in.Status.Reply); err != nil {
+
+		lacks, err = r.checkApplied(ctx, p, m, in.Status.Reply)
+		if err != nil {
 			return row, nil, err
 		}
+
 		if lacks != nil && lacks.Reason == reasonNotToldYet && r.syncer.rollout.waiting(string(m.Pod.UID)) {
 			lacks = kube.Reject(reasonNotToldYet, "pod %q is waiting for the staged rollout of probe settings: one node goes first, and the others follow at a few per second after the settings have worked there for %v", m.Pod.Name, provenAfter)
 		}

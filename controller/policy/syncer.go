@@ -222,9 +222,11 @@ func (sy *Syncer) lookUpSent(node, digest string) (p *agentpb.Policy, refusal st
 // Applied returns the policy that matches the digest reported by a node's agent, or nil if the digest is
 // unknown. refused is the agent's error if it rejected the last policy.
 func (sy *Syncer) Applied(ctx context.Context, node, digest string) (p *agentpb.Policy, refused string, err error) {
-	if p, refused = sy.lookUpSent(node, digest); p != nil {
+	p, refused = sy.lookUpSent(node, digest)
+	if p != nil {
 		return p, refused, nil
 	}
+
 	// A previous leader may have sent the declarations.
 	all, err := sy.Declarations(ctx, node)
 	if err != nil {

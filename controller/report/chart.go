@@ -153,7 +153,8 @@ func (a axis) timeTicks() []tick {
 	const most = 5
 	step := 10.0
 	for _, s := range []float64{10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 43200} {
-		if step = s; (a.to-a.from)/step <= most {
+		step = s
+		if (a.to-a.from)/step <= most {
 			break
 		}
 	}

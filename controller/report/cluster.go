@@ -132,9 +132,12 @@ func (r *Report) newMember(m Bystander, steps []guard.Step) Member {
 	x.probed, x.probeFailure, x.inGroup = m.Probed, m.ProbeFailure, m.InGroup
 	for _, t := range m.Roles[:min(maxEvents, len(m.Roles))] {
 		s := RoleStep{At: round(t.Since.Sub(r.Began).Seconds()), Role: t.Role}
-		if s.After = s.At; !t.After.IsZero() {
+
+		s.After = s.At
+		if !t.After.IsZero() {
 			s.After = min(s.At, round(t.After.Sub(r.Began).Seconds()))
 		}
+
 		x.Roles = append(x.Roles, s)
 	}
 	slices.SortStableFunc(x.Roles, func(a, b RoleStep) int { return cmp.Compare(a.At, b.At) })

@@ -292,9 +292,12 @@ func (r *Report) steps(m Memory) []guard.Step {
 		out = append(out, s.Step)
 	}
 	slices.SortStableFunc(out, func(a, b guard.Step) int { return int(a.At - b.At) })
-	if out = withAbsence(out); m.moved {
+
+	out = withAbsence(out)
+	if m.moved {
 		return out
 	}
+
 	return withFinalAbsence(out, r.To)
 }
 

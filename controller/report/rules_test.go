@@ -263,7 +263,9 @@ func TestPromotedReplicaIsNotComparedWithItsBaseline(t *testing.T) {
 		m := went(10, 30, 120, 100, roles...)
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
-			if f[guard.P99] = 0.01; f[guard.Rate] == 100 {
+
+			f[guard.P99] = 0.01
+			if f[guard.Rate] == 100 {
 				f[guard.P99] = 0.05 // it has writes now
 			}
 		}

@@ -136,9 +136,12 @@ func drillExperiment(s *v1alpha1.StepExperiment, e *v1alpha1.ChaosExperiment) Dr
 	x.Phase, x.Fault, x.Hits, x.Began, x.Ended = string(st.Phase), clip(st.Fault), st.Hits, timeOf(st.StartedAt), timeOf(st.EndedAt)
 	x.Report, x.ReportURL = st.Report, clip(st.ReportURL)
 	x.CutShort, x.Interrupted = earlyEnd(e), Interrupted(e)
-	if x.Verdict = st.Verdict.DeepCopy(); x.Verdict != nil {
+
+	x.Verdict = st.Verdict.DeepCopy()
+	if x.Verdict != nil {
 		x.Verdict.Message, x.Text = clip(x.Verdict.Message), ""
 	}
+
 	if e.Spec.Scenario != nil {
 		x.Proves = clip(e.Spec.Scenario.Proves)
 	}

@@ -22,7 +22,8 @@ func Names(expr string) []string {
 	}
 	var names []string
 	for _, w := range word.FindAllString(expr, -1) {
-		switch w = strings.TrimSpace(w); {
+		w = strings.TrimSpace(w)
+		switch {
 		case strings.HasSuffix(w, "("), w == "and", w == "or", w == "unless", w == "bool":
 		default:
 			names = append(names, w)

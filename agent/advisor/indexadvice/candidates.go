@@ -256,9 +256,11 @@ func (q *Query) candidates() (all []candidate) {
 		possible = append(possible, q.candidatesFor(r)...)
 	}
 	for _, c := range possible {
-		if c = c.missing(); len(c.indexes) == 0 {
+		c = c.missing()
+		if len(c.indexes) == 0 {
 			continue
 		}
+
 		i := slices.IndexFunc(all, func(other candidate) bool {
 			return len(c.indexes) == 1 && other.indexes[0].isSibling(c.indexes[0]) && other.indexes[0].sameKeys(c.indexes[0]) &&
 				!slices.ContainsFunc(other.indexes, func(x Index) bool { return !x.sameKeys(c.indexes[0]) })

@@ -85,7 +85,8 @@ func (q *Query) unindexedJoins() (all []candidate) {
 		}
 		isIndexed := func(k catalog.Key) bool { return q.Dialect.index(r.Table, []catalog.Key{k}, 1).existing() != nil }
 		for _, keys := range q.drivenJoins(r) {
-			if keys = keys[:min(len(keys), maxKeys)]; !slices.ContainsFunc(keys, isIndexed) {
+			keys = keys[:min(len(keys), maxKeys)]
+			if !slices.ContainsFunc(keys, isIndexed) {
 				all = append(all, candidate{indexes: []Index{q.Dialect.index(r.Table, keys, len(keys))}})
 			}
 		}

@@ -107,12 +107,15 @@ func (r *record) takeResult(result *agentpb.InspectReply, facts *catalog.Facts, 
 			r.log(check.Group, now, differences(before[i], check))
 		}
 	}
-	if result.Previous = r.Result.GetTime(); requested {
+
+	result.Previous = r.Result.GetTime()
+	if requested {
 		if !r.Requested.IsZero() {
 			result.Previous = timestamppb.New(r.Requested)
 		}
 		r.Requested = now
 	}
+
 	r.Result = result
 }
 
@@ -153,9 +156,12 @@ func (r *record) takeAccounts(facts *catalog.Facts, now time.Time) {
 			accounts[id] = "an ordinary account"
 		}
 	}
-	if r.Accounts = accounts; was == nil {
+
+	r.Accounts = accounts
+	if was == nil {
 		return
 	}
+
 	var lines []string
 	for id, kind := range accounts {
 		if was[id] == "" {

@@ -173,7 +173,8 @@ func (x *instance) await() <-chan struct{} {
 
 // finish leaves the waiters to the next inspection if one was requested meanwhile.
 func (x *instance) finish(failure string) {
-	if x.failure = failure; x.finished != nil && (!x.requested || failure != "") {
+	x.failure = failure
+	if x.finished != nil && (!x.requested || failure != "") {
 		close(x.finished)
 		x.finished, x.requested = nil, false
 	}
@@ -188,9 +189,12 @@ func (x *instance) request(in *state.Instance, r *agentpb.InspectRequest) <-chan
 		x.reset(now)
 	}
 	x.declare(in)
-	if x.requested = x.requested || r.GetRefresh(); x.isDue(now) && (x.requested || x.failure == "") {
+
+	x.requested = x.requested || r.GetRefresh()
+	if x.isDue(now) && (x.requested || x.failure == "") {
 		return x.await()
 	}
+
 	return x.finished
 }
 

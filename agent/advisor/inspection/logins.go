@@ -45,9 +45,11 @@ func (l *loginLog) miss(now time.Time) { l.since, l.missed = now, now }
 
 // check restarts the period if the statement probe can have missed a login.
 func (l *loginLog) check(in *state.InstanceStatus, now time.Time) {
-	if l.probed = in.Statements != nil; !l.probed {
+	l.probed = in.Statements != nil
+	if !l.probed {
 		return
 	}
+
 	if now.Sub(l.timed) > maxUnwatched {
 		l.since = now
 	}
@@ -125,12 +127,15 @@ func (l *loginLog) takeSessions(all []catalog.Session, p *agentpb.InspectionPoli
 	open := map[*rules.Login]bool{}
 	for _, s := range all {
 		e, isNew := l.entry(s, p, now)
-		if open[e] = true; isNew || s.Application != "" { // MySQL's list has no applications
+
+		open[e] = true
+		if isNew || s.Application != "" { // MySQL's list has no applications
 			setApplication(e, s.Application, isNew)
 		}
 	}
 	for _, e := range l.byKey {
-		if e.Open++; !open[e] {
+		e.Open++
+		if !open[e] {
 			e.Open = 0
 		}
 	}

@@ -71,7 +71,9 @@ func (x *instance) load() {
 		if damaged {
 			x.Lost = x.Created
 		}
-		if x.restored = true; err == nil && stored.Access != nil {
+
+		x.restored = true
+		if err == nil && stored.Access != nil {
 			x.logins.restore(stored.Access, x.policy, stored.Watched)
 			stored.Access, stored.Watched = nil, x.Watched
 			x.record = stored

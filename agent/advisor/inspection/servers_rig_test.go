@@ -194,7 +194,8 @@ type violation struct {
 func (s *server) await(t *testing.T, check, result string) (c *agentpb.CheckResult) {
 	t.Helper()
 	for deadline := time.Now().Add(40 * time.Second); time.Now().Before(deadline); time.Sleep(300 * time.Millisecond) {
-		if c = checkOf(t, s.inspect(), check); c.Result == result {
+		c = checkOf(t, s.inspect(), check)
+		if c.Result == result {
 			break
 		}
 	}
@@ -208,9 +209,12 @@ func (s *server) violate(violations []violation) {
 	for _, v := range violations {
 		s.t.Run(v.check+" "+v.object, func(t *testing.T) {
 			s.set(v.setting)
-			if s.run(t, v.sql); v.action != nil {
+
+			s.run(t, v.sql)
+			if v.action != nil {
 				v.action(t)
 			}
+
 			c := s.await(t, v.check, agentpb.CheckFailed)
 			i := slices.IndexFunc(c.Items, func(item *agentpb.CheckItem) bool { return item.Object == v.object })
 			require.GreaterOrEqual(t, i, 0, "%v", c)
@@ -227,9 +231,12 @@ func (s *server) violate(violations []violation) {
 					s.run(t, fill.Replace(item.Remedy))
 				}
 			}
-			if s.run(t, v.fix); v.repair != nil {
+
+			s.run(t, v.fix)
+			if v.repair != nil {
 				v.repair(t)
 			}
+
 			s.await(t, v.check, agentpb.CheckPassed)
 		})
 	}

@@ -41,9 +41,12 @@ func (f *fakeRedis) change(do func()) {
 func (f *fakeRedis) dial(context.Context, *state.Instance, string) (activeprobe.Conn, string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.logins.Add(1); f.down {
+
+	f.logins.Add(1)
+	if f.down {
 		return nil, "", errors.New("connection refused")
 	}
+
 	return f, "mooring", nil
 }
 

@@ -49,12 +49,16 @@ type statement struct {
 
 // sample takes the increase of the counters since the previous one.
 func (w *workload) sample(in *state.InstanceStatus, p *agentpb.InspectionPolicy, now time.Time) {
-	if w.timed = in.Statements != nil && len(in.Statements.Digests) > 0; !w.timed {
+	w.timed = in.Statements != nil && len(in.Statements.Digests) > 0
+	if !w.timed {
 		return
 	}
-	if w.textless = in.Sessions != nil && in.Sessions.NoText; w.statements == nil {
+
+	w.textless = in.Sessions != nil && in.Sessions.NoText
+	if w.statements == nil {
 		w.statements, w.transactions = map[string]*statement{}, map[string]rules.Transaction{}
 	}
+
 	lookback := p.GetLookback().AsDuration()
 	decay := math.Exp(-float64(now.Sub(w.sampled)) / float64(lookback))
 	w.calls, w.hidden, w.sampled = w.calls*decay, w.hidden*decay, now
@@ -62,19 +66,27 @@ func (w *workload) sample(in *state.InstanceStatus, p *agentpb.InspectionPolicy,
 	for i := range in.Statements.Digests {
 		d := &in.Statements.Digests[i]
 		was, is := w.counters[d.ID], counters{d.Since, d.Calls(), d.Rows, d.Duration.Sum}
-		if next[d.ID] = is; !was.since.Equal(is.since) || is.calls < was.calls {
+
+		next[d.ID] = is
+		if !was.since.Equal(is.since) || is.calls < was.calls {
 			was = counters{}
 		}
+
 		calls := is.calls - was.calls
-		if w.calls += float64(calls); d.ID == state.DigestTLS || d.ID == state.DigestUnsampled {
+
+		w.calls += float64(calls)
+		if d.ID == state.DigestTLS || d.ID == state.DigestUnsampled {
 			w.hidden += float64(calls)
 		}
+
 		if calls == 0 || !agentpb.IsStatement(d.ID) {
 			continue
 		}
 		s := cmp.Or(w.statements[d.ID], &statement{})
 		s.Digest, s.Text, s.Calls, s.Mean, s.last = d.ID, d.Text, s.Calls+calls, (is.busy-was.busy)/time.Duration(calls), now
-		if w.statements[d.ID] = s; slices.Contains(writes, d.Operation) && is.rows > was.rows {
+
+		w.statements[d.ID] = s
+		if slices.Contains(writes, d.Operation) && is.rows > was.rows {
 			changed[d.ID] = rules.Transaction{Digest: d.ID, Text: d.Text, Rows: int64((is.rows - was.rows) / calls), Statements: 1, At: now}
 			w.addTransaction(changed[d.ID], p)
 		}
@@ -99,7 +111,9 @@ func transactionOf(t state.Template, all []state.Digest, changed map[string]rule
 		}
 		perCall := cmp.Or(float64(changed[step.Digest].Rows), float64(all[i].Rows)/float64(all[i].Calls()))
 		rows := int64(perCall * float64(step.Calls) / float64(t.Calls))
-		if sum.Rows += rows; rows > most {
+
+		sum.Rows += rows
+		if rows > most {
 			most, sum.Digest, sum.Text = rows, step.Digest, all[i].Text
 		}
 	}

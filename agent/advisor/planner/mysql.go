@@ -209,7 +209,8 @@ func (m *mysql) estimate(d *draft) (root *node, _ error) {
 	}
 	safe, changed := d.statement.Query, false
 	if !m.maria {
-		if safe, changed = safe.WithVariableSubqueries(); changed {
+		safe, changed = safe.WithVariableSubqueries()
+		if changed {
 			d.notes = append(d.notes, "MySQL's EXPLAIN would run the subqueries, so they are planned with unknown results")
 		}
 	}
@@ -222,7 +223,9 @@ func (m *mysql) estimate(d *draft) (root *node, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if root, err = d.fromMySQL(rows[0][0]); err != nil || !foundNoRow(root) {
+
+		root, err = d.fromMySQL(rows[0][0])
+		if err != nil || !foundNoRow(root) {
 			return root, err
 		}
 	}
@@ -276,7 +279,8 @@ func (d *draft) resolveAliases(root *node) {
 		// Subqueries can use one alias for different tables.
 		for i, t := range tables {
 			if strings.EqualFold(t.Alias, n.Table) {
-				if match = t; !used[i] {
+				match = t
+				if !used[i] {
 					used[i] = true
 					break
 				}

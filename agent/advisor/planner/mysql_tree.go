@@ -98,7 +98,9 @@ func (t *tree) mysqlValue(key string, value any, runs float64) (nodes []*node) {
 	case isList:
 		for _, item := range list {
 			added := t.mysqlValue("", item, runs)
-			if nodes = append(nodes, added...); key == "nested_loop" && len(added) > 0 {
+
+			nodes = append(nodes, added...)
+			if key == "nested_loop" && len(added) > 0 {
 				runs *= t.fanOut(added[0])
 			}
 		}

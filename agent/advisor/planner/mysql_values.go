@@ -43,7 +43,8 @@ func (m *mysql) bind(d *draft, query sqlshape.Tokens, replaceLiterals bool) (_ s
 	d.basis = agentpb.BasisGeneric
 	structure, tables := query.Structure(), map[catalog.Name]*catalog.Table{}
 	for _, t := range structure.Tables[:min(len(structure.Tables), maxTables)] {
-		if tables[d.nameOf(t)], err = m.table(d.nameOf(t)); err != nil {
+		tables[d.nameOf(t)], err = m.table(d.nameOf(t))
+		if err != nil {
 			return query, err
 		}
 	}

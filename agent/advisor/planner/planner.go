@@ -120,9 +120,11 @@ func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 	}
 	r := &Result{Notes: d.notes, Query: indexadvice.Query{Dialect: p.dialect, Generic: d.basis == agentpb.BasisGeneric}}
 	if d.statement != nil {
-		if r.Tables, err = p.readTables(d.root); err != nil {
+		r.Tables, err = p.readTables(d.root)
+		if err != nil {
 			return nil, failureOf(err)
 		}
+
 		d.addColumns(d.statement.Query.Dialect, r.Tables)
 		r.Query.Structure, r.Query.Reads = d.statement.Query.Structure(), d.reads(d.statement.Query.Dialect, r.Tables)
 	}
@@ -261,7 +263,8 @@ func unqualified(s *sqlshape.Statement) (names []string) {
 func likeliestSchema(found []catalog.Name) (schema string, notes []string) {
 	counts, ties := map[string]int{}, 0
 	for _, name := range found {
-		if counts[name.Schema]++; counts[name.Schema] > counts[schema] {
+		counts[name.Schema]++
+		if counts[name.Schema] > counts[schema] {
 			schema = name.Schema
 		}
 	}

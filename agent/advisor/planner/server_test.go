@@ -188,10 +188,13 @@ func (c *conn) Ask(words ...string) ([][]string, error) {
 	name, x := c.t.Name(), exchange{Database: c.database, Words: words}
 	if c.live != nil {
 		var err error
-		if x.Rows, err = c.live.Ask(words...); err != nil {
+
+		x.Rows, err = c.live.Ask(words...)
+		if err != nil {
 			x.Failure = serverFailure(err)
 			c.t.Logf("%v: %s", err, strings.Join(words, " | "))
 		}
+
 		c.answers[name] = append(c.answers[name], x)
 	} else {
 		require.NotEmpty(c.t, c.answers[name], "record again: the server was not asked %q", words)

@@ -48,9 +48,11 @@ func (s *session) Ask(words ...string) ([][]string, error) {
 
 // optional is like Ask, but returns no error if the server rejects the statement.
 func (s *session) optional(words ...string) (rows [][]string, ok bool, err error) {
-	if rows, err = s.Ask(words...); err != nil && serverFailure(err).Answered {
+	rows, err = s.Ask(words...)
+	if err != nil && serverFailure(err).Answered {
 		return nil, false, nil
 	}
+
 	return rows, err == nil, err
 }
 

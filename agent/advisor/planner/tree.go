@@ -62,13 +62,16 @@ func (t *tree) finish(root *node, s *sqlshape.Statement, schema string) {
 			n.CostShare /= total
 		}
 	}
-	if t.root = root; s != nil && s.Verb != "" {
+
+	t.root = root
+	if s != nil && s.Verb != "" {
 		t.root, _ = t.newNode(string(s.Verb))
 		t.root.Schema, t.root.Table = cmp.Or(s.Target.Schema, schema), s.Target.Name
 		if root != nil {
 			t.root.Children = []*node{root}
 		}
 	}
+
 	left := maxNodes
 	prune(t.root, maxDepth, &left)
 }
@@ -76,10 +79,12 @@ func (t *tree) finish(root *node, s *sqlshape.Statement, schema string) {
 // prune replaces the children beyond the limits by one node.
 func prune(n *node, depth int, left *int) {
 	for i, child := range n.Children {
-		if *left--; *left > 0 && depth > 0 {
+		*left--
+		if *left > 0 && depth > 0 {
 			prune(child, depth-1, left)
 			continue
 		}
+
 		rest := &node{Operator: "Further operators"}
 		for omitted := range (&node{Children: n.Children[i:]}).All() {
 			rest.CostShare += omitted.CostShare

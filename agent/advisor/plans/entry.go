@@ -91,7 +91,9 @@ func (e *entry) mayPass() bool {
 
 func (e *entry) failed(f *planner.Failure, now time.Time) {
 	e.failure, e.attempted = f, now
-	if e.pause = min(max(minRetry, 2*e.pause), maxRetry); !e.mayPass() {
+
+	e.pause = min(max(minRetry, 2*e.pause), maxRetry)
+	if !e.mayPass() {
 		e.pause = maxRetry
 	}
 }
@@ -104,7 +106,9 @@ func (e *entry) succeeded(r *planner.Result, advised bool, now time.Time) (chang
 		last := e.plans[0]
 		// Executed and estimated plans differ in details, such as parallel workers.
 		same := last.Fingerprint == plan.Fingerprint || last.Basis != plan.Basis && slices.Equal(readsOf(last), readsOf(plan))
-		if changed = !same && last.PodUid == plan.PodUid; same {
+
+		changed = !same && last.PodUid == plan.PodUid
+		if same {
 			plan.FirstSeen, e.plans = last.FirstSeen, e.plans[1:]
 		}
 	}

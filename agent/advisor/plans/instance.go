@@ -206,9 +206,12 @@ func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *p
 	}
 	x.denials, x.paused = 0, time.Time{}
 	result.Plan.PodUid = x.podUID
-	if e.sampled = one.Time; e.succeeded(result, advise, now) {
+
+	e.sampled = one.Time
+	if e.succeeded(result, advise, now) {
 		x.changes = append(x.changes, state.Change{Time: now.Round(0), Kind: state.ChangePlan, Detail: "digest " + e.digest})
 	}
+
 	return nil
 }
 
@@ -229,7 +232,8 @@ func (x *instance) failed(f *planner.Failure, now time.Time) {
 	case planner.Unreachable:
 		x.paused = now.Add(unreachablePause)
 	case planner.Denied:
-		if x.denials++; x.denials >= maxDenials && !x.hasPlans() {
+		x.denials++
+		if x.denials >= maxDenials && !x.hasPlans() {
 			x.paused = now.Add(deniedPause)
 		}
 	}

@@ -37,9 +37,12 @@ const (
 func (t *Tracker) Request(ctx context.Context, in *state.Instance, digest string, refresh bool) *agentpb.QueryPlanReply {
 	x := t.track(in)
 	reply := &agentpb.QueryPlanReply{Digest: digest, Text: x.textOf(digest)}
-	if reply.Unavailable = x.refresh(ctx, in, reply, refresh); reply.Text == "" && reply.Unavailable == "" {
+
+	reply.Unavailable = x.refresh(ctx, in, reply, refresh)
+	if reply.Text == "" && reply.Unavailable == "" {
 		reply.Unavailable = "the statement has not run recently, so the agent no longer has its text"
 	}
+
 	entries := x.copyEntries()
 	e := entries[digest]
 	switch {
@@ -50,9 +53,12 @@ func (t *Tracker) Request(ctx context.Context, in *state.Instance, digest string
 	case e.failure != nil && reply.Unavailable == "":
 		reply.Unavailable = e.failure.Reason
 	}
-	if reply.Plans = e.plans; reply.Unavailable == "" && e.result != nil {
+
+	reply.Plans = e.plans
+	if reply.Unavailable == "" && e.result != nil {
 		x.describe(e, entries, in.Engine, reply)
 	}
+
 	return reply
 }
 
@@ -76,9 +82,12 @@ func (x *instance) refresh(ctx context.Context, in *state.Instance, reply *agent
 	case <-ctx.Done():
 		return busy
 	}
-	if x.restore(ctx); reply.Text == "" {
+
+	x.restore(ctx)
+	if reply.Text == "" {
 		return ""
 	}
+
 	x.mu.Lock()
 	now := time.Now()
 	e := x.entry(reply.Digest, now)

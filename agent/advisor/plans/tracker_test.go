@@ -80,9 +80,12 @@ func (r *rig) Plan(s planner.Statement, advise bool) (*planner.Result, error) {
 	if r.broken {
 		panic("a bug")
 	}
-	if r.attempts++; r.failure != nil {
+
+	r.attempts++
+	if r.failure != nil {
 		return nil, r.failure
 	}
+
 	result.Plan.Fingerprint, result.Plan.Root = r.operator, &agentpb.PlanNode{Operator: r.operator, Table: "t", Access: "any"}
 	if advise && r.operator == "Seq Scan" {
 		table := &catalog.Table{Name: catalog.Name{Schema: "s", Table: "t"}}
@@ -96,9 +99,12 @@ func (r *rig) pass(d time.Duration) {
 		r.step = trend.Summary{Start: time.Now(), Length: trend.Step}
 		for digest := range r.texts {
 			d := trend.DigestSummary{ID: digest}
-			if d.Calls, d.Busy = 10, time.Millisecond; digest == lookup {
+
+			d.Calls, d.Busy = 10, time.Millisecond
+			if digest == lookup {
 				d.Busy = 10 * r.mean
 			}
+
 			r.step.Digests = append(r.step.Digests, d)
 		}
 		time.Sleep(trend.Step)

@@ -99,7 +99,9 @@ func noPassword(in *Input, r *result) {
 		trustRules(in, r)
 	case state.MongoDB:
 		r.describe("create the accounts first", "access control is %s", in.Settings["security.authorization"].Value)
-		if r.needs(catalog.Settings); in.is("security.authorization", "disabled") {
+
+		r.needs(catalog.Settings)
+		if in.is("security.authorization", "disabled") {
 			r.add("security.authorization", in.set("security.authorization", "enabled"), "is disabled: any client has all privileges")
 		}
 	case state.Redis:

@@ -34,9 +34,12 @@ func Judge(in *Input) (results []*agentpb.CheckResult) {
 func (x *rule) apply(in *Input) *agentpb.CheckResult {
 	r := &result{CheckResult: &agentpb.CheckResult{Name: x.name, Group: x.group}, in: in}
 	r.needs(x.needs...)
-	if x.judge(in, r); r.Result == agentpb.CheckNotApplicable {
+
+	x.judge(in, r)
+	if r.Result == agentpb.CheckNotApplicable {
 		return r.CheckResult
 	}
+
 	slices.SortStableFunc(r.Items, func(a, b *agentpb.CheckItem) int { return cmp.Compare(a.Object, b.Object) })
 	r.Conclude(in.Policy.GetExemptions())
 	if r.gap != nil && r.Result == agentpb.CheckUnknown {

@@ -107,7 +107,8 @@ func databaseSize(in *Input, r *result) {
 		sizes[cmp.Or(t.Database, t.Schema)] += t.DataBytes
 	}
 	for name, bytes := range sizes {
-		if largest = max(largest, bytes); bytes > limit {
+		largest = max(largest, bytes)
+		if bytes > limit {
 			r.add(name, "", "has %s of tables and indexes", size(bytes))
 		}
 	}
@@ -142,7 +143,8 @@ func schemaCount(in *Input, r *result) {
 		}
 	}
 	for database, n := range counts {
-		if most = max(most, n); n > limit {
+		most = max(most, n)
+		if n > limit {
 			r.add(cmp.Or(database, "server"), "", "has tables in %d schemas", n)
 		}
 	}

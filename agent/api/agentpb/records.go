@@ -89,9 +89,12 @@ func ParseClient(text string) (network netip.Prefix, port uint16, ok bool) {
 	if withPort, portErr := netip.ParseAddrPort(text); portErr == nil {
 		address, port, err = withPort.Addr(), withPort.Port(), nil
 	}
-	if address = address.Unmap(); err == nil {
+
+	address = address.Unmap()
+	if err == nil {
 		return netip.PrefixFrom(address, address.BitLen()), port, true
 	}
+
 	network, err = netip.ParsePrefix(text)
 	return network, 0, err == nil || text == ""
 }

@@ -265,9 +265,12 @@ func (e *Executor) revert(h *openOperation, n int) error {
 // close closes the record of a finished operation and releases its claims.
 func (e *Executor) close(h *openOperation) error {
 	h.finished = true
-	if h.err = e.journal.Done(h.op.ID); h.err != nil {
+
+	h.err = e.journal.Done(h.op.ID)
+	if h.err != nil {
 		return fmt.Errorf("close %q in journal: %w: %w", h.op.ID, ErrOpen, h.err)
 	}
+
 	delete(e.openOps, h.op.ID)
 	e.claims.drop(e, h.op.ID)
 	return nil

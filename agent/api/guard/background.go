@@ -46,9 +46,11 @@ func (s *Step) sparedStatements() bool {
 		return false
 	}
 	if f[OldestRunning] >= longStatement {
-		if v.HasLong = s.active != nil; v.HasLong {
+		v.HasLong = s.active != nil
+		if v.HasLong {
 			v.Elapsed = s.active.Scaled(time.Duration(float64(s.active.Total()) / s.Seconds))
 		}
+
 		if !v.HasLong || v.Estimated() { // whatever it waits for, the limit has cost it at most the throttled time
 			return !state.StatementsNeedCPU(0, v.Load(v.ThrottledTime), f[CPU])
 		}
@@ -78,9 +80,12 @@ func withoutShortJobs(guards []crdtypes.GuardStatus, steps []Measured) []Measure
 		if n < 0 {
 			n = len(steps)
 		}
-		if n = max(n, 1); !throttledBeyond(guards, &steps[0]) || !usual.isShortJob(steps[:n]) {
+
+		n = max(n, 1)
+		if !throttledBeyond(guards, &steps[0]) || !usual.isShortJob(steps[:n]) {
 			kept = append(kept, steps[:n]...)
 		}
+
 		steps = steps[n:]
 	}
 	return kept

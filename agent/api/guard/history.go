@@ -28,9 +28,12 @@ func stepOf(s *agentpb.HistoryStep, engine string) Step {
 	unknown := ""
 	if s.GetStatements() && length > 0 {
 		errors := Errors
-		if unknown = whyErrorsUnknown(s, engine); unknown != "" {
+
+		unknown = whyErrorsUnknown(s, engine)
+		if unknown != "" {
 			errors = ErrorsSeen
 		}
+
 		f[Rate], f[errors] = float64(s.GetCalls())/length, float64(s.GetErrors())/length
 		f[Connections] = float64(s.GetConnections())
 		if s.OldestRunning != nil {

@@ -98,9 +98,11 @@ type Measured struct {
 
 // LeastErrors returns the errors per second that were seen, even if more may have been hidden.
 func (f Figures) LeastErrors() (rate float64, known bool) {
-	if rate, known = f[ErrorsSeen]; known {
+	rate, known = f[ErrorsSeen]
+	if known {
 		return rate, true
 	}
+
 	rate, known = f[Errors]
 	return rate, known
 }

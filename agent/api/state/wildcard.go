@@ -13,9 +13,12 @@ func MatchWildcardWith(mark, pattern, text string) bool {
 	text, ok := strings.CutPrefix(text, start)
 	for ok && open {
 		var part string
-		if part, pattern, open = strings.Cut(pattern, mark); !open {
+
+		part, pattern, open = strings.Cut(pattern, mark)
+		if !open {
 			return strings.HasSuffix(text, part)
 		}
+
 		_, text, ok = strings.Cut(text, part)
 	}
 	return ok && text == ""

@@ -38,14 +38,18 @@ func activityOf(in *state.InstanceStatus) (a Activity) {
 	for i := range in.Operations {
 		if o := &in.Operations[i]; o.Name == auth {
 			a.LoginTime += o.Sum
-			if a.Logins += o.Count; o.Error {
+
+			a.Logins += o.Count
+			if o.Error {
 				a.FailedLogins += o.Count
 			}
 		}
 	}
 	for _, t := range cmp.Or(in.Statements, &state.Statements{}).Transactions {
 		a.TransactionTime += t.Duration.Sum
-		if a.Transactions += t.Duration.Count; t.Outcome == state.TransactionRollback {
+
+		a.Transactions += t.Duration.Count
+		if t.Outcome == state.TransactionRollback {
 			a.Rollbacks += t.Duration.Count
 		}
 	}
@@ -82,26 +86,34 @@ func activityOf(in *state.InstanceStatus) (a Activity) {
 }
 
 func (a Activity) minus(old Activity, statements bool) (d Activity) {
-	if d.RoundTrip = a.RoundTrip; statements {
+	d.RoundTrip = a.RoundTrip
+	if statements {
 		d.LoginTime, d.SentBytes = increase(a.LoginTime, old.LoginTime), increase(a.SentBytes, old.SentBytes)
 		d.Logins, d.FailedLogins = increase(a.Logins, old.Logins), increase(a.FailedLogins, old.FailedLogins)
 		d.Transactions, d.Rollbacks = increase(a.Transactions, old.Transactions), increase(a.Rollbacks, old.Rollbacks)
 		d.TransactionTime = increase(a.TransactionTime, old.TransactionTime)
 		d.Connections = a.Connections.minus(old.Connections)
 	}
-	if d.HasNetwork = a.HasNetwork && old.HasNetwork; d.HasNetwork {
+
+	d.HasNetwork = a.HasNetwork && old.HasNetwork
+	if d.HasNetwork {
 		d.Retransmissions, d.Segments = increase(a.Retransmissions, old.Retransmissions), increase(a.Segments, old.Segments)
 	}
-	if d.HasEngine = a.HasEngine && old.HasEngine; d.HasEngine {
+
+	d.HasEngine = a.HasEngine && old.HasEngine
+	if d.HasEngine {
 		d.CacheHits, d.CacheMisses = increase(a.CacheHits, old.CacheHits), increase(a.CacheMisses, old.CacheMisses)
 		d.LogBytes, d.Checkpoints = increase(a.LogBytes, old.LogBytes), increase(a.Checkpoints, old.Checkpoints)
 		d.Deadlocks = increase(a.Deadlocks, old.Deadlocks)
 		d.TempBytes, d.TempFiles = increase(a.TempBytes, old.TempBytes), increase(a.TempFiles, old.TempFiles)
 		d.RowsRead = increase(a.RowsRead, old.RowsRead)
 	}
-	if d.HasDisk = a.HasDisk && old.HasDisk; d.HasDisk {
+
+	d.HasDisk = a.HasDisk && old.HasDisk
+	if d.HasDisk {
 		d.ReadBytes, d.WrittenBytes = increase(a.ReadBytes, old.ReadBytes), increase(a.WrittenBytes, old.WrittenBytes)
 	}
+
 	if a.HasCommits && old.HasCommits {
 		d.HasCommits, d.Commits = true, increase(a.Commits, old.Commits)
 	}

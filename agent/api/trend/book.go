@@ -276,7 +276,8 @@ func (r *ring) endLastStep() {
 
 // endStep starts the next step at a sample. The time before it is a gap, unless the sample follows the last one.
 func (r *ring) endStep(now Sample, follows bool) {
-	if r.readable = nil; follows {
+	r.readable = nil
+	if follows {
 		old, now := withChangedDigests(r.last, now)
 		step := Between(&old, &now, 0)
 		if step.Statements {
@@ -303,6 +304,7 @@ func (r *ring) endStep(now Sample, follows bool) {
 		r.replaced++
 		r.killed += podKills(&r.last, &now)
 	}
+
 	r.last, r.high, r.peers, r.load, r.disturbance = now, Gauges{}, state.PeerTraffic{}, nil, 0
 }
 

@@ -121,9 +121,12 @@ func (c *conditions) observeSize(log *changeLog, in *state.InstanceStatus, cpuCa
 	if cpuCapped || c.cpuCapped { // a cap can end after the tick has read the limit
 		is.millicores = was.millicores
 	}
-	if c.size, c.cpuCapped = is, cpuCapped; !was.known || is == was {
+
+	c.size, c.cpuCapped = is, cpuCapped
+	if !was.known || is == was {
 		return
 	}
+
 	log.disturbance |= state.DisturbedByNewLimits
 	from, to := was.texts(), is.texts()
 	for i, name := range [...]string{"CPU limit", "memory limit", "cpuset"} {

@@ -36,9 +36,12 @@ func KeyOf(in *state.Instance) string {
 func (x *Identity) update(s *state.Snapshot, in *state.InstanceStatus) {
 	x.Key, x.ID, x.Name, x.Engine, x.Owner = KeyOf(&in.Instance), in.ID, in.Name, string(in.Engine), ownerOf(s, in)
 	x.First, x.Last = cmp.Or(x.First, s.Time.Round(0)), s.Time.Round(0)
-	if x.Rules = ""; in.Declared != nil {
+
+	x.Rules = ""
+	if in.Declared != nil {
 		x.Rules = in.Declared.FindingRules
 	}
+
 	if in.Sessions != nil {
 		x.NoText = in.Sessions.NoText && (x.NoText || !in.Sessions.PolicyUnknown)
 	} else if in.Declared != nil {

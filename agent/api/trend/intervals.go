@@ -66,9 +66,12 @@ func (iv *Intervals) report(next *state.Snapshot, in *state.InstanceStatus) {
 		log.add(log.now, state.ChangeRestart, "the server restarted")
 	}
 	t.observe(&log, next.Faults, in, iv.CPUCapped != nil && iv.CPUCapped(in.ID))
-	if v.Disturbance = log.disturbance; in.Moving || iv.Resizing != nil && iv.Resizing(in.ID) {
+
+	v.Disturbance = log.disturbance
+	if in.Moving || iv.Resizing != nil && iv.Resizing(in.ID) {
 		v.Disturbance |= state.DisturbedByResize
 	}
+
 	if v.Disturbed() {
 		t.lastDisturbed = next.Time
 	}

@@ -295,9 +295,12 @@ func latelyOf(in *state.InstanceStatus) *Lately {
 func usageBetween(before, after *state.Usage) Summary {
 	read := func(u *state.Usage) Sample {
 		s := Sample{Time: u.Time}
-		if s.usage(u); u.Group != nil {
+
+		s.usage(u)
+		if u.Group != nil {
 			s.CPU, s.Waits[Throttled] = Meter{true, u.Group.CPU.Usage}, Meter{true, u.Group.CPU.Throttled}
 		}
+
 		return s
 	}
 	old, now := read(before), read(after)

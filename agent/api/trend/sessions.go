@@ -49,9 +49,12 @@ func sessionSummaryOf(in *state.InstanceStatus) SessionSummary {
 		return SessionSummary{Holders: holdersOf(in)}
 	}
 	out := SessionSummary{Silent: s.Silent, Unreadable: s.Unreadable, Notes: s.Notes, Access: s.Access}
-	if out.Senders = slices.Clone(s.Logins); in.Active != nil {
+
+	out.Senders = slices.Clone(s.Logins)
+	if in.Active != nil {
 		out.Standby, out.Tasks = in.Active.AwaitedStandby, in.Active.Tasks
 	}
+
 	out.Holders, out.Ended = holdersOf(in), s.Ended
 	if s.Blocking != nil {
 		b := *s.Blocking

@@ -306,7 +306,8 @@ func heaviest(d []DigestSummary, keep int) []DigestSummary {
 func codesBetween(old, now map[string]uint64) (codes []Code) {
 	for code, n := range now {
 		// Redis Cluster redirects have codes, but are not failures.
-		if n = increase(n, old[code]); n > 0 && code != "MOVED" && code != "ASK" {
+		n = increase(n, old[code])
+		if n > 0 && code != "MOVED" && code != "ASK" {
 			codes = append(codes, Code{code, n})
 		}
 	}

@@ -21,7 +21,9 @@ func (c counters) set(name state.EngineCounter, text string) {
 // setCache stores the counters of a cache that reports all requests instead of its hits.
 func (c counters) setCache(requests, misses string) {
 	c.set(state.CacheMisses, misses)
-	if c.set(state.CacheHits, requests); c[state.CacheHits] > 0 {
+
+	c.set(state.CacheHits, requests)
+	if c[state.CacheHits] > 0 {
 		c[state.CacheHits] -= min(c[state.CacheHits], c[state.CacheMisses])
 	}
 }
@@ -76,7 +78,8 @@ func (s *mysqlSession) readCounters() (counters, error) {
 	}
 	rows, err := s.query(mysqlHasProcess)
 	if len(rows) > 0 {
-		if rows, _, err = s.queryIfAllowed(mysqlDeadlocks); len(rows) > 0 {
+		rows, _, err = s.queryIfAllowed(mysqlDeadlocks)
+		if len(rows) > 0 {
 			c.set(state.Deadlocks, rows[0]["n"])
 		}
 	}

@@ -56,7 +56,8 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	}
 	dial := func() (conn net.Conn, err error) {
 		for _, addr := range addrs {
-			if conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", addr.String()); !errors.Is(err, unix.EADDRNOTAVAIL) && !errors.Is(err, unix.ENETUNREACH) {
+			conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", addr.String())
+			if !errors.Is(err, unix.EADDRNOTAVAIL) && !errors.Is(err, unix.ENETUNREACH) {
 				break
 			}
 		}

@@ -25,9 +25,12 @@ func (s *mysqlSession) galera(r *reading) (detached bool, err error) {
 	for _, row := range rows {
 		status[strings.ToLower(row["Variable_name"])] = row["Value"]
 	}
-	if s.noGalera = status["wsrep_provider_name"] == "" || status["wsrep_provider_name"] == "none"; s.noGalera {
+
+	s.noGalera = status["wsrep_provider_name"] == "" || status["wsrep_provider_name"] == "none"
+	if s.noGalera {
 		return false, nil
 	}
+
 	r.multiPrimary = true
 	const donor, synced = "2", "4"
 	switch component, local := status["wsrep_cluster_status"], status["wsrep_local_state"]; {

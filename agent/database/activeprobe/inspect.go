@@ -55,9 +55,12 @@ func (p *Prober) Waits(id string, wanted bool) (*locktree.Graph, string) {
 		return nil, "Mooring does not read the lock views of " + string(w.wanted.Engine)
 	}
 	x := &w.inspection
-	if x.waitsWanted = wanted; !wanted || time.Since(x.waitsDue) > 2*timeout {
+
+	x.waitsWanted = wanted
+	if !wanted || time.Since(x.waitsDue) > 2*timeout {
 		x.graph, w.active.AwaitedStandby = nil, ""
 	}
+
 	if wanted {
 		w.inspectSoon()
 	}
@@ -118,7 +121,9 @@ func (w *worker) runOptional(ctx context.Context, query func() error) {
 
 func (w *worker) finishOptional() {
 	err := w.call.out.err
-	if w.call = nil; err != nil && !asFailure(err).Answered {
+
+	w.call = nil
+	if err != nil && !asFailure(err).Answered {
 		w.disconnect()
 	}
 }

@@ -178,9 +178,12 @@ func (s *mongodb) authenticate(db string, l *Login, can []string) error {
 			return err
 		}
 		var ok bool
-		if _, payload, ok = answer.Lookup("payload").BinaryOK(); !ok {
+
+		_, payload, ok = answer.Lookup("payload").BinaryOK()
+		if !ok {
 			return errProtocol
 		}
+
 		if done, _ := answer.Lookup("done").BooleanOK(); done {
 			if talk.Done() {
 				return nil
@@ -219,7 +222,8 @@ func (s *mongodb) Read() (reading, error) {
 		return r, nil
 	}
 	if r.votes == nil {
-		if r.votes, err = s.ownVote(h); err != nil {
+		r.votes, err = s.ownVote(h)
+		if err != nil {
 			return reading{}, err
 		}
 	}

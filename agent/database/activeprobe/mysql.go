@@ -41,9 +41,12 @@ func connectMySQL(conn net.Conn, t Target, l *Login) (*mysqlSession, error) {
 	cfg.MaxAllowedPacket = maxReply
 	cfg.CheckConnLiveness, cfg.InterpolateParams = false, true
 	var err error
-	if cfg.TLS, err = tlsConfigOf(t, l); err != nil {
+
+	cfg.TLS, err = tlsConfigOf(t, l)
+	if err != nil {
 		return nil, err
 	}
+
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return nil, &Failure{Reason: ReasonError, Detail: "the driver cannot be configured"}
@@ -88,9 +91,12 @@ func (s *mysqlSession) prepare() error {
 	}
 	limit := fmt.Sprintf("max_execution_time=%d", serverTimeout.Milliseconds())
 	s.version = rows[0]["VERSION()"]
-	if s.maria = strings.Contains(s.version, "MariaDB"); s.maria {
+
+	s.maria = strings.Contains(s.version, "MariaDB")
+	if s.maria {
 		limit = fmt.Sprintf("max_statement_time=%g", serverTimeout.Seconds())
 	}
+
 	return s.set("autocommit=1", limit, "lock_wait_timeout=1", "innodb_lock_wait_timeout=1")
 }
 

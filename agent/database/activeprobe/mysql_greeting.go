@@ -19,7 +19,9 @@ func (c *greetingCheck) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if !c.checked && n > 4 && b[4] != 0xff { // an error can replace the greeting
 		size, version := 4+int(b[0])+int(b[1])<<8, b[4]
-		if c.failed = size < minGreeting || b[2]|b[3] != 0 || version != 10; c.failed {
+
+		c.failed = size < minGreeting || b[2]|b[3] != 0 || version != 10
+		if c.failed {
 			return 0, errNoGreeting
 		}
 	}

@@ -57,9 +57,12 @@ func loginOpenGauss(conn net.Conn, t Target, l *Login) (session, error) {
 			return nil, &Failure{Reason: ReasonTLS, Detail: "the server does not support TLS"}
 		}
 	}
-	if conn, err = withTLS(conn, t, l); err != nil {
+
+	conn, err = withTLS(conn, t, l)
+	if err != nil {
 		return nil, err
 	}
+
 	hello := &pgproto3.StartupMessage{ProtocolVersion: gaussVersion, Parameters: maps.Clone(cfg.RuntimeParams)}
 	hello.Parameters["user"], hello.Parameters["database"] = l.Username, cfg.Database
 	if err := sendMessage(conn, hello); err != nil {

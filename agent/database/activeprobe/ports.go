@@ -43,9 +43,12 @@ func (s *portSearch) record(t Target, replied bool) (moved bool) {
 	if replied && len(ports) > 0 {
 		s.found = ports[0]
 	}
-	if moved = !replied && !known; moved {
+
+	moved = !replied && !known
+	if moved {
 		s.tried++
 	}
+
 	return moved
 }
 

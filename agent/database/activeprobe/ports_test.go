@@ -88,12 +88,14 @@ func (c *oracleTenant) Read(b []byte) (int, error) {
 }
 
 func (c *oracleTenant) Write(b []byte) (int, error) {
-	if c.writes++; c.writes == 2 {
+	c.writes++
+	if c.writes == 2 {
 		b = []byte("\x07\x00\x00\x02\x00\x00\x00\x06\x00\x00\x00")
 		if binary.LittleEndian.Uint32(c.received[4:])&(1<<27) == 0 {
 			b = []byte("\x09\x00\x00\x02\xff\xd3\x04#0A000")
 		}
 	}
+
 	return c.Conn.Write(b)
 }
 

@@ -68,9 +68,12 @@ func loginPostgres(conn net.Conn, t Target, l *Login) (session, error) {
 		return nil, err
 	}
 	cfg.User, cfg.Password = l.Username, unsafeString(l.Password)
-	if cfg.TLSConfig, err = tlsConfigOf(t, l); err != nil {
+
+	cfg.TLSConfig, err = tlsConfigOf(t, l)
+	if err != nil {
 		return nil, err
 	}
+
 	watched := &firstByte{Conn: conn}
 	cfg.DialFunc = dialOnce(watched)
 	cfg.RuntimeParams["lock_timeout"] = strconv.FormatInt(lockTimeout.Milliseconds(), 10)
@@ -168,9 +171,12 @@ func (s *postgres) Read() (reading, error) {
 	if r.lagBytes == nil { // no receiver hears the primary
 		r.copy = state.CopyStopped
 	}
-	if r.replication.Upstream, err = s.sender(); err != nil {
+
+	r.replication.Upstream, err = s.sender()
+	if err != nil {
 		return r, err
 	}
+
 	if s.heartbeat {
 		age, err := s.row(postgresAge, 1)
 		var f *Failure

@@ -84,10 +84,13 @@ func (l lockLab) run(t *testing.T, c lockCase, fixes ...[2]string) (b *state.Blo
 		results := make(chan error, len(c.sessions))
 		for i, text := range c.sessions {
 			id, exec := l.connect(t)
-			if ids = append(ids, id); i == 0 {
+
+			ids = append(ids, id)
+			if i == 0 {
 				require.NoError(t, exec(text))
 				continue
 			}
+
 			go func() { results <- exec(text) }()
 			// InnoDB refreshes its views only if they were not read for 100 ms.
 			waiting := func() bool {

@@ -69,9 +69,12 @@ func (s *mysqlSession) queryIfAllowed(format string, args ...any) (rows []map[st
 	if time.Since(s.denied[format]) < time.Minute {
 		return nil, false, nil
 	}
-	if rows, err = s.query(fmt.Sprintf(format, args...)); err == nil {
+
+	rows, err = s.query(fmt.Sprintf(format, args...))
+	if err == nil {
 		return rows, true, nil
 	}
+
 	if reason := asFailure(err).Reason; reason != ReasonDenied && reason != ReasonSchema {
 		return nil, false, err
 	}
@@ -140,7 +143,8 @@ func (w *mysqlWaits) view(note, format string, args ...any) (rows []map[string]s
 		w.err = &Failure{Reason: ReasonTimeout, Detail: "the lock views are too slow", Answered: true}
 	}
 	if w.err == nil {
-		if rows, ok, w.err = w.session.queryIfAllowed(format, args...); !ok {
+		rows, ok, w.err = w.session.queryIfAllowed(format, args...)
+		if !ok {
 			w.Note(note)
 		}
 	}

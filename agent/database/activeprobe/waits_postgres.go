@@ -54,7 +54,9 @@ func (s *postgres) readWaits(g *locktree.Graph) error {
 			g.Note(notePostgresStats)
 		}
 		n := postgresNode(row)
-		if g.Nodes[row["pid"]] = n; n.Blocked {
+
+		g.Nodes[row["pid"]] = n
+		if n.Blocked {
 			blocked++
 		}
 	}

@@ -64,15 +64,21 @@ func (m MySQL) definition(name Name) (*Table, error) {
 		Name: name, Rows: countOf(size[0]), Modified: Unknown,
 		DataBytes: max(0, countOf(size[1])), IndexBytes: max(0, countOf(size[2])),
 	}
-	if rows, err = m.Ask(mysqlColumns, name.Schema, name.Table); err != nil {
+
+	rows, err = m.Ask(mysqlColumns, name.Schema, name.Table)
+	if err != nil {
 		return nil, err
 	}
+
 	for _, row := range rows {
 		t.Columns = append(t.Columns, Column{row[0], mysqlClasses[row[1]]})
 	}
-	if rows, err = m.Ask(mysqlKeys, name.Schema, name.Table); err != nil {
+
+	rows, err = m.Ask(mysqlKeys, name.Schema, name.Table)
+	if err != nil {
 		return nil, err
 	}
+
 	for i, row := range rows {
 		index, column, nonUnique, method, order := row[0], row[1], row[2], row[3], row[4]
 		if i == 0 || index != rows[i-1][0] {

@@ -260,9 +260,12 @@ func (s *survey) addTable(t *Table) error {
 	if len(s.Tables) >= maxTables {
 		return tooMany(maxTables, "tables")
 	}
-	if s.indexes += len(t.Indexes); s.indexes > maxIndexes {
+
+	s.indexes += len(t.Indexes)
+	if s.indexes > maxIndexes {
 		return tooMany(maxIndexes, "indexes")
 	}
+
 	s.Tables = append(s.Tables, t)
 	return nil
 }
@@ -280,7 +283,9 @@ func (s *survey) addObject(o Object) {
 	if s.objects == nil {
 		s.objects = map[Feature]int{}
 	}
-	if s.objects[o.Feature]++; s.objects[o.Feature] <= maxObjects {
+
+	s.objects[o.Feature]++
+	if s.objects[o.Feature] <= maxObjects {
 		s.Objects = append(s.Objects, o)
 	}
 }

@@ -38,9 +38,12 @@ func (s *survey) command(reply any, database, format string, args ...any) error 
 		return err
 	}
 	d := json.NewDecoder(strings.NewReader(row[0]))
-	if d.UseNumber(); d.Decode(reply) != nil {
+
+	d.UseNumber()
+	if d.Decode(reply) != nil {
 		return errMalformed
 	}
+
 	return nil
 }
 
@@ -110,13 +113,19 @@ func mongoSettings(s *survey) error {
 	// Authentication between members implies access control.
 	internal := lookup(options, "security", "keyFile") != nil || lookup(options, "security", "clusterAuthMode") != nil
 	enforced := internal || lookup(options, "security", "authorization") == "enabled"
-	if set("security.authorization", "disabled"); enforced && lookup(options, "security", "transitionToAuth") != true {
+
+	set("security.authorization", "disabled")
+	if enforced && lookup(options, "security", "transitionToAuth") != true {
 		set("security.authorization", "enabled")
 	}
+
 	name, _ := lookup(status, "repl", "setName").(string)
-	if set("replication.replSetName", name); name == "" {
+
+	set("replication.replSetName", name)
+	if name == "" {
 		return nil
 	}
+
 	var config document
 	err := s.command(&config, "admin", `"replSetGetConfig": 1`)
 	set("replication.writeConcernMajorityJournalDefault", lookup(config, "config", "writeConcernMajorityJournalDefault"))

@@ -213,9 +213,12 @@ func postgresArchiver(s *survey) error {
 	if row[1] != "t" {
 		return errDenied
 	}
-	if row, err = s.row(2, postgresWaitingQuery); err == nil {
+
+	row, err = s.row(2, postgresWaitingQuery)
+	if err == nil {
 		s.Archiver.Waiting, s.Archiver.Oldest = countOf(row[0]), time.Duration(max(0, countOf(row[1])))*time.Second
 	}
+
 	return err
 }
 

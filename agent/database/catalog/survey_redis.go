@@ -28,9 +28,11 @@ func (s *survey) redisInfo(section string, fields ...string) (string, error) {
 }
 
 func redisSettings(s *survey) (err error) {
-	if s.Version, err = s.redisInfo("server", "valkey_version", "redis_version"); err != nil {
+	s.Version, err = s.redisInfo("server", "valkey_version", "redis_version")
+	if err != nil {
 		return err
 	}
+
 	perCommand := len(s.listedNames())
 	if !AtLeast(s.Version, 7) {
 		perCommand = 1

@@ -58,9 +58,11 @@ type follower struct {
 }
 
 func (f *follower) advance(r reading) state.ErrorLog {
-	if f.position = r.position; r.recognized {
+	f.position = r.position
+	if r.recognized {
 		f.translated = r.translated
 	}
+
 	if r.bytes > quietBytes || r.backlog > 0 {
 		f.busyFor = busyPolls
 	}
@@ -126,7 +128,9 @@ func (m *Monitor) poll(t *table, in *state.Instance, f *follower, now time.Time)
 	f.busyFor = max(0, f.busyFor-1)
 	if f.path != "" {
 		r, err := m.read(t, f.position)
-		if failed = err != nil; !failed {
+
+		failed = err != nil
+		if !failed {
 			log = f.advance(r)
 		}
 	}

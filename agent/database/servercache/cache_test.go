@@ -43,7 +43,8 @@ func (s *innodb) Ask(words ...string) ([][]string, error) {
 			row("innodb_buffer_pool_size_max", s.most), row("innodb_page_size", 16384),
 		}, nil
 	case strings.Contains(sql, "GLOBAL STATUS"):
-		switch s.looks--; s.looks {
+		s.looks--
+		switch s.looks {
 		case 3:
 			s.says = "Withdrawing blocks to be shrunken."
 		case 0:
@@ -59,17 +60,24 @@ func (s *innodb) Ask(words ...string) ([][]string, error) {
 		if err != nil || s.fail != nil {
 			return nil, errors.Join(err, s.fail)
 		}
-		if s.later--; s.later >= 0 {
+
+		s.later--
+		if s.later >= 0 {
 			return nil, errors.New("error: error 1221")
 		}
-		if s.to = n; s.chunk == 0 {
+
+		s.to = n
+		if s.chunk == 0 {
 			s.size, s.pool = n, n
 			break
 		}
+
 		if s.looks > 0 {
 			return nil, errors.New("another resize is in progress")
 		}
-		if s.looks = 5; !s.late {
+
+		s.looks = 5
+		if !s.late {
 			s.size = n
 		}
 	}

@@ -28,7 +28,8 @@ func queryOceanBase(s Server) (o oceanBase, err error) {
 	me := rows[0]
 	o.address = net.JoinHostPort(me[0], me[1])
 	for i, into := range []*int64{&o.limit, &o.capacity, &o.assigned} {
-		if *into, err = strconv.ParseInt(me[2+i], 10, 64); err != nil {
+		*into, err = strconv.ParseInt(me[2+i], 10, 64)
+		if err != nil {
 			return o, fmt.Errorf("the server's memory values are not numbers: %w", err)
 		}
 	}

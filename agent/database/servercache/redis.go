@@ -20,9 +20,12 @@ func readRedis(s Server) (Cache, error) {
 		return Cache{}, errors.New("the server does not report maxmemory")
 	}
 	c := Cache{Unit: 1}
-	if c.Bytes, err = strconv.ParseInt(memory["maxmemory"], 10, 64); err != nil || c.Bytes < 0 {
+
+	c.Bytes, err = strconv.ParseInt(memory["maxmemory"], 10, 64)
+	if err != nil || c.Bytes < 0 {
 		return Cache{}, errors.New("the server's maxmemory is not a number")
 	}
+
 	if c.Bytes == 0 {
 		return c, ErrUnlimited
 	}
@@ -31,9 +34,12 @@ func readRedis(s Server) (Cache, error) {
 		return c, err
 	}
 	c.UsedBytes = number(memory, "used_memory")
-	if c.Keeps, err = evictionBlocker(s, memory["maxmemory_policy"]); err != nil {
+
+	c.Keeps, err = evictionBlocker(s, memory["maxmemory_policy"])
+	if err != nil {
 		return c, err
 	}
+
 	// Replication and AOF buffers do not cause eviction (getMaxmemoryState in src/evict.c).
 	c.Changing = c.UsedBytes-number(memory, "mem_not_counted_for_evict") > c.Bytes && c.Keeps == ""
 	if saving["rdb_bgsave_in_progress"] == "1" || saving["aof_rewrite_in_progress"] == "1" {

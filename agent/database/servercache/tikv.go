@@ -70,9 +70,12 @@ func readTiKV(s Server) (Cache, error) {
 		// reject Raft messages, regardless of the cgroup limit.
 		c.MaxBytes = max(c.Bytes, int64(config.Limit)/10*9)
 	}
-	if body, err = requestStatus(s, "GET", "/metrics", "tikv_engine_block_cache_size_bytes{"); err != nil {
+
+	body, err = requestStatus(s, "GET", "/metrics", "tikv_engine_block_cache_size_bytes{")
+	if err != nil {
 		return Cache{}, err
 	}
+
 	// Each internal database reports the same shared cache. The metric is absent until TiKV first
 	// collects it.
 	for line := range strings.Lines(body) {

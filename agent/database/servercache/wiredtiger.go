@@ -23,9 +23,12 @@ func readWiredTiger(s Server) (Cache, error) {
 	if err != nil || c.Bytes <= 0 {
 		return Cache{}, errors.New("the WiredTiger cache size is not a number")
 	}
-	if c.UsedBytes, err = strconv.ParseInt(rows[0][1], 10, 64); err != nil {
+
+	c.UsedBytes, err = strconv.ParseInt(rows[0][1], 10, 64)
+	if err != nil {
 		return Cache{}, errors.New("the WiredTiger cache usage is not a number")
 	}
+
 	// The allocator may retain more freed cache memory, but connections and queries use the same
 	// allocator. Counting its memory as cache would underestimate the server's needs.
 	c.TouchedBytes = min(c.UsedBytes, c.Bytes)
@@ -58,7 +61,8 @@ func setWiredTiger(s Server, bytes int64) error {
 		}
 	}
 	for _, err = s.Ask(size); err == nil; time.Sleep(pollInterval) {
-		if c, err = readWiredTiger(s); c.UsedBytes <= bytes {
+		c, err = readWiredTiger(s)
+		if c.UsedBytes <= bytes {
 			break
 		}
 	}

@@ -143,14 +143,20 @@ func fromTiDB(s asker) ([]store, error) {
 		}
 		meta := &all[i].Meta
 		meta.Address, meta.State = row[1], row[2]
-		if meta.ID, err = strconv.ParseUint(row[0], 10, 64); err != nil {
+
+		meta.ID, err = strconv.ParseUint(row[0], 10, 64)
+		if err != nil {
 			return nil, errMalformed
 		}
+
 		_ = json.Unmarshal([]byte(row[3]), &meta.Labels) // NULL without labels
 	}
-	if rows, err = s.Ask(tidbPeers); err != nil {
+
+	rows, err = s.Ask(tidbPeers)
+	if err != nil {
 		return nil, fmt.Errorf("read tikv_region_peers: %w", err)
 	}
+
 	for _, row := range rows {
 		var id uint64
 		var peers int

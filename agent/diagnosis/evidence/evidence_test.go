@@ -195,7 +195,8 @@ func TestRandomArrivalsAreHealthyAllDay(t *testing.T) {
 		var l Log
 		var healthy float64
 		for i := range h.Points {
-			if l.Add(state.MySQL, &h.Points[i]); l.At(l.End()).Value == state.VerdictHealthy {
+			l.Add(state.MySQL, &h.Points[i])
+			if l.At(l.End()).Value == state.VerdictHealthy {
 				healthy++
 			}
 		}

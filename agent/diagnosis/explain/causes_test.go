@@ -94,7 +94,9 @@ func waiting(id, wait, application string) func(*trend.Summary) {
 		b.Chain = append(b.Chain, state.ChainLink{Session: state.Session{State: state.SessionIdle, Application: application}})
 		for range 2 {
 			b.Waiting, b.Chain = b.Waiting+1, append(b.Chain, state.ChainLink{Depth: 1, Session: state.Session{State: state.SessionRunning, Digest: id, Wait: wait, Age: time.Minute}})
-			if p.Running = append(p.Running, state.RunningStatement{Digest: id, Age: time.Minute}); wait == "Lock:advisory" {
+
+			p.Running = append(p.Running, state.RunningStatement{Digest: id, Age: time.Minute})
+			if wait == "Lock:advisory" {
 				p.Sessions.Advisory = append(p.Sessions.Advisory, id)
 			}
 		}

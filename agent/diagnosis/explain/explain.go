@@ -135,11 +135,14 @@ func Explain(h trend.History, o Options) Page {
 	if len(h.Points) > 0 {
 		p.History = max(0, o.Now.Sub(h.Points[0].Start))
 	}
-	if p.Past = o.Past; p.Past {
+
+	p.Past = o.Past
+	if p.Past {
 		p.Evidence = evidence.Period(&h, p.From, p.To)
 	} else {
 		p.Evidence = evidence.Present(&h, p.To)
 	}
+
 	v := period.NewView(&h, p.From, p.To)
 	if v == nil {
 		p.NotMeasured = []string{wording.NoData(o.Since)}

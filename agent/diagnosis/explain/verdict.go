@@ -58,7 +58,9 @@ func (p *Page) Result() state.Verdict {
 		if !p.Past && !f.Until.IsZero() {
 			continue
 		}
-		if silenced = silenced || f.Silenced; f.Severity >= Warning {
+
+		silenced = silenced || f.Silenced
+		if f.Severity >= Warning {
 			problem = f.Title
 		}
 	}

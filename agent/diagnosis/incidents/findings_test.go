@@ -38,13 +38,17 @@ func (n *node) run(t testing.TB, length, throttled time.Duration) {
 		n.Report(snap)
 		is := "unknown"
 		if d := snap.Instances[0].Diagnosis; d != nil {
-			if is = "none"; d.Silenced != nil {
+			is = "none"
+			if d.Silenced != nil {
 				is = "silenced"
 			}
+
 			for _, f := range d.Findings {
-				if is = fmt.Sprint(f.Kind, " ", f.Severity); !f.Until.IsZero() {
+				is = fmt.Sprint(f.Kind, " ", f.Severity)
+				if !f.Until.IsZero() {
 					is = "ended"
 				}
+
 				require.NotContains(t, f.Title, "payroll")
 			}
 		}

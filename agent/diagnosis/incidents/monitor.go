@@ -82,7 +82,8 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 	}
 	m.schedules, m.evidence = schedules, evidence
 	for key, e := range incidents {
-		if incidents[key] = e.expire(now); len(incidents[key]) == 0 {
+		incidents[key] = e.expire(now)
+		if len(incidents[key]) == 0 {
 			delete(incidents, key)
 		}
 	}

@@ -72,9 +72,12 @@ func FindLogged(v *period.View) (found []*Logged) {
 			continue
 		}
 		x := &Logged{Symptom{Comparison: v.Whole(), Kind: KindErrorLog, Subject: string(p.class), Advice: p.advice}, p.class, lines}
-		if x.Span = (period.Span{Since: first.Start}); v.To.Sub(last.End()) >= accessHold {
+
+		x.Span = (period.Span{Since: first.Start})
+		if v.To.Sub(last.End()) >= accessHold {
 			x.Until = last.End()
 		}
+
 		if p.atRisk {
 			x.Loss = period.AtRisk()
 		}

@@ -162,9 +162,12 @@ func (h *Handler) Apply(c change.Change) error {
 	var loan *activeprobe.Loan
 	if needsLogin(r) {
 		var err error
-		if loan, err = h.credentials(r); err != nil {
+
+		loan, err = h.credentials(r)
+		if err != nil {
 			return err
 		}
+
 		defer loan.Wipe()
 	}
 	files, err := h.openFiles(&r, loan)

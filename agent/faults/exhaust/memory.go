@@ -66,9 +66,11 @@ func (b *ballast) adjust() error {
 		return err
 	}
 	if b.area == nil {
-		if b.area, err = reserve(limit); err != nil {
+		b.area, err = reserve(limit)
+		if err != nil {
 			return err
 		}
+
 		// A database allocates less than a quarter of its limit between two polls.
 		b.cushion = min(max(limit/4, 256<<20), 1<<30, limit) &^ (cushionChunk - 1)
 		b.end = b.cushion
@@ -77,7 +79,8 @@ func (b *ballast) adjust() error {
 	if err != nil {
 		return err
 	}
-	switch room = min(room, spare); {
+	room = min(room, spare)
+	switch {
 	case room >= minAdjustment:
 		return b.allocate(min(room, maxAllocation))
 	case room <= -minAdjustment:

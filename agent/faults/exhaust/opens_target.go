@@ -42,9 +42,12 @@ func (h *Handler) findDenied(r change.LoadRule) ([]*os.File, error) {
 	if isRegular(int(target.Fd())) {
 		return files, nil
 	}
-	if files, err = h.appendMounts(files, r, root); err != nil {
+
+	files, err = h.appendMounts(files, r, root)
+	if err != nil {
 		return nil, errors.Join(err, closeAll(files))
 	}
+
 	return files, nil
 }
 

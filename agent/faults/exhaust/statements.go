@@ -80,7 +80,8 @@ func (b *statementLoad) work() error {
 		}
 		select {
 		case err := <-ended:
-			if left--; left == 0 {
+			left--
+			if left == 0 {
 				return fmt.Errorf("the server closed all sessions: %w", err)
 			}
 		case <-time.After(pollInterval):

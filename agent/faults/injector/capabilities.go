@@ -48,7 +48,9 @@ func ProbeNodeFaults(h *host.Host, allowed []string, others []state.Capability) 
 		c := state.Capability{Name: name, Detail: "not allowed on this node: start the agent with --node-faults=" + name}
 		if slices.Contains(allowed, name) {
 			detail, err := probeNodeFault(h, allowed, name, others)
-			if c.OK, c.Detail = err == nil, detail; err != nil {
+
+			c.OK, c.Detail = err == nil, detail
+			if err != nil {
 				c.Detail = err.Error()
 			}
 		}

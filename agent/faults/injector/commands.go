@@ -22,8 +22,11 @@ func (cs *Commands) Load() (string, error) {
 		return "", errors.New("no command is allowed: list the allowed commands in a file and pass it with --commands")
 	}
 	var err error
-	if cs.list, err = command.Read(cs.path); err != nil {
+
+	cs.list, err = command.Read(cs.path)
+	if err != nil {
 		return "", err
 	}
+
 	return "allowed: " + strings.Join(cs.list.Names(), ", "), nil
 }

@@ -87,9 +87,12 @@ func (h *netHandler) setExclusions(r *change.NetRule) error {
 		return nil
 	}
 	var err error
-	if r.Spared, r.SparedPorts, err = h.excluded(); err != nil {
+
+	r.Spared, r.SparedPorts, err = h.excluded()
+	if err != nil {
 		return fmt.Errorf("find the addresses of the node and the control plane: %w", err)
 	}
+
 	if len(r.Peers) > 0 && !slices.ContainsFunc(r.Peers, func(p netip.Prefix) bool { return affectsPeer(r, p) }) {
 		return fmt.Errorf("all peers are addresses of this node or the control plane, which faults never affect (%v): specify other peers", r.Peers)
 	}

@@ -151,9 +151,12 @@ func (ma *Manager) checkExpiry(uid string) (reason string) {
 	if !ok || f.Phase != state.FaultActive {
 		return ""
 	}
-	if reason = ma.expired(f); reason == "" {
+
+	reason = ma.expired(f)
+	if reason == "" {
 		ma.schedule(f)
 	}
+
 	return reason
 }
 

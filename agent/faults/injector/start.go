@@ -253,12 +253,17 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 		ma.lease(f, f.request.Lease)
 	}
 	var err error
-	if f.initialCounters, err = counters(f.op.Changes); err != nil {
+
+	f.initialCounters, err = counters(f.op.Changes)
+	if err != nil {
 		return reject.Refused(fmt.Errorf("before %s on %q: %w", f.Kind, f.Instance, err))
 	}
-	if f.op.Meta, err = f.meta(); err != nil {
+
+	f.op.Meta, err = f.meta()
+	if err != nil {
 		return fmt.Errorf("encode fault: %w", err)
 	}
+
 	if err := ma.arm(f); err != nil {
 		return err
 	}
@@ -343,9 +348,12 @@ func (ma *Manager) lockCgroup(f *activeFault) error {
 		// the cgroup.
 		return nil
 	}
-	if f.lock, err = g.Lock(); errors.Is(err, cgroup.ErrLocked) {
+
+	f.lock, err = g.Lock()
+	if errors.Is(err, cgroup.ErrLocked) {
 		err = fmt.Errorf("another agent has a fault on instance %q, or another process has locked %s: run lslocks to find it, and run only one agent per node", f.Instance, g.Itself().Path)
 	}
+
 	if err != nil {
 		return reject.Refused(err)
 	}

@@ -33,13 +33,18 @@ func (ins *Inspector) inspectVolume(t *chaos.Target, folder string) error {
 	if disk := &t.Controls.Disk; disk.Files != nil {
 		disk.Direct = t.Instance.Cgroup.Version == 1 && writesDirectly(ins.host.ProcRoot(), t.Instance.MainPID, volume)
 		data := disk.Device
-		if disk.Device, disk.Err = wholeDisk(ins.host.SysRoot(), volume); disk.Err == nil && disk.Device == data {
+
+		disk.Device, disk.Err = wholeDisk(ins.host.SysRoot(), volume)
+		if disk.Err == nil && disk.Device == data {
 			disk.Err = fmt.Errorf("%q is on another partition of the data disk, and the kernel throttles only whole disks: omit directory", folder)
 		}
 	}
-	if t.Taken = ins.VolumeUsers(&t.Instance, volume); t.Taken == nil || t.Taken[volume] != "" {
+
+	t.Taken = ins.VolumeUsers(&t.Instance, volume)
+	if t.Taken == nil || t.Taken[volume] != "" {
 		return nil
 	}
+
 	if t.Instance.PodUID == "" {
 		// Outside a pod, the volume might not be dedicated: it could hold all of /home or /srv.
 		whole := false

@@ -158,9 +158,12 @@ func (h *Handler) Prepare(c *change.Change) error {
 		return fmt.Errorf("the node would be off for %v, but the minimum is %v: the wake alarm could fire before the node is off", left.Round(time.Second), minPowerOff)
 	}
 	var err error
-	if m.Clock, err = h.alarm(); err != nil {
+
+	m.Clock, err = h.alarm()
+	if err != nil {
 		return err
 	}
+
 	if set, err := number(m.Clock); err != nil || set != 0 {
 		return errors.Join(fmt.Errorf("the wake alarm is already set (%s is %d): wait until it fires, or write 0 to clear it", m.Clock, set), err)
 	}

@@ -102,10 +102,14 @@ func (c *cgroupReader) extend(s *state.InstanceStatus, now cgroup.Poll, depth sn
 // startPolling ignores errors, because a cgroup without a poller is read completely.
 func (c *cgroupReader) startPolling(buffer []byte) {
 	var err error
-	if c.poller, err = c.group.OpenPoller(); err != nil {
+
+	c.poller, err = c.group.OpenPoller()
+	if err != nil {
 		return
 	}
-	if c.polled, err = c.poller.Read(buffer); err != nil {
+
+	c.polled, err = c.poller.Read(buffer)
+	if err != nil {
 		c.stopPolling()
 	}
 }

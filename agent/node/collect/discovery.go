@@ -93,10 +93,13 @@ func (di *Discovery) Refresh(ctx context.Context) error {
 		}
 		return di.err
 	}
-	if di.running, di.err = nil, nil; s.err != nil {
+
+	di.running, di.err = nil, nil
+	if s.err != nil {
 		di.err = fmt.Errorf("find instances: %w", s.err)
 		return di.err
 	}
+
 	di.logChanges(di.last.found.Instances, s.found.Instances)
 	di.last = *s
 	var errs []error

@@ -20,9 +20,11 @@ type slowSource struct {
 }
 
 func (s *slowSource) Instances(context.Context) (discovery.Result, error) {
-	if time.Sleep(s.delay); s.panics {
+	time.Sleep(s.delay)
+	if s.panics {
 		panic("bug")
 	}
+
 	s.scans++
 	return discovery.Result{UnknownListeners: s.scans}, nil
 }

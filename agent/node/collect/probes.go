@@ -107,7 +107,8 @@ func (pr *Probes) targets(instances []state.Instance) ([]activeprobe.Target, err
 	var alone map[string]state.ProbeSpec
 	var err error
 	if pr.loginsFile != "" {
-		if alone, err = (activeprobe.File{Path: pr.loginsFile}).Specs(); err != nil {
+		alone, err = (activeprobe.File{Path: pr.loginsFile}).Specs()
+		if err != nil {
 			err = fmt.Errorf("active probes: %w", err)
 		}
 	}

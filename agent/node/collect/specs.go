@@ -178,9 +178,12 @@ func (sp *Specs) Report(next *state.Snapshot) {
 	var drift []string
 	for i := range next.Instances {
 		in := &next.Instances[i]
-		if in.RuntimeSpec = sp.containers[comparableContainer(in)].status; in.RuntimeSpec == nil {
+
+		in.RuntimeSpec = sp.containers[comparableContainer(in)].status
+		if in.RuntimeSpec == nil {
 			continue
 		}
+
 		known = true
 		for _, d := range in.RuntimeSpec.Drift {
 			drift = append(drift, fmt.Sprintf("%s: %s", in.ID, d))

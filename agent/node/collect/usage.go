@@ -87,7 +87,9 @@ func (u *Usage) ReportPeers(next *state.Snapshot) error {
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		var err error
-		if in.PeerTraffic, err = u.peers.Take(u.host.ProcRoot(), in, next.Faults, time.Now()); err != nil {
+
+		in.PeerTraffic, err = u.peers.Take(u.host.ProcRoot(), in, next.Faults, time.Now())
+		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 		}
 	}
@@ -100,7 +102,9 @@ func (u *Usage) OpenLatency(mode string) []state.Capability {
 	mode, seen := probe.ModeFentry, "attached and verified"
 	if mode != "off" {
 		var err error
-		if u.latency, err = iolatency.OpenIOLatency(nearestExistingDir(u.host.StateDir())); err != nil {
+
+		u.latency, err = iolatency.OpenIOLatency(nearestExistingDir(u.host.StateDir()))
+		if err != nil {
 			block, fsync = err, err
 		} else {
 			block, fsync, mode = u.latency.Block(), u.latency.Fsync(), u.latency.FsyncMode()

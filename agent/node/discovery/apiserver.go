@@ -123,9 +123,12 @@ func (s *APIServer) poll(ctx context.Context) {
 	kubelet, kubeletErr := s.kubelet(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.now.KubeletErr = kubeletErr; kubeletErr == nil {
+
+	s.now.KubeletErr = kubeletErr
+	if kubeletErr == nil {
 		s.now.Kubelet = kubelet
 	}
+
 	if err != nil {
 		s.now.Err = err
 		return
@@ -138,7 +141,9 @@ func (s *APIServer) locate(ctx context.Context) {
 	where, err := s.readAddresses(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.now.WhereErr, s.located = err, time.Now(); err == nil {
+
+	s.now.WhereErr, s.located = err, time.Now()
+	if err == nil {
 		s.now.Where = where
 	}
 }
@@ -163,9 +168,12 @@ func (s *APIServer) readAddresses(ctx context.Context) (w Whereabouts, err error
 	if err != nil {
 		return w, fmt.Errorf("get the API server's endpoints: %w", err)
 	}
-	if w.Machines, err = read(data); err != nil {
+
+	w.Machines, err = read(data)
+	if err != nil {
 		return w, fmt.Errorf("read the API server's endpoints: %w", err)
 	}
+
 	ips := service.Spec.ClusterIPs
 	if len(ips) == 0 { // before Kubernetes 1.20
 		ips = []string{service.Spec.ClusterIP}

@@ -22,11 +22,15 @@ func (v *view) instance(srv server, whole bool) (state.Instance, error) {
 		NetNS: srv.netns, HostNetwork: srv.netns == v.hostNetNS, HostLink: v.link(srv),
 	}
 	var err error
-	if in.ClientPort, err = v.clientPort(srv); err != nil {
+
+	in.ClientPort, err = v.clientPort(srv)
+	if err != nil {
 		return state.Instance{}, err
 	}
+
 	if !srv.engine.Gateway() {
-		if in.DataDir, in.DataDevice, err = v.dataDir(srv); err != nil {
+		in.DataDir, in.DataDevice, err = v.dataDir(srv)
+		if err != nil {
 			return state.Instance{}, err
 		}
 	}

@@ -286,9 +286,12 @@ func (k *Kubernetes) choose(v *view, pod *corev1.Pod, statuses []corev1.Containe
 	op, _ := operators.ByLabels(pod.Labels)
 	for _, st := range statuses {
 		found, reason := k.serversOf(v, pod, st, want)
-		if found = v.withoutNewcomers(found); len(found) > 1 {
+
+		found = v.withoutNewcomers(found)
+		if len(found) > 1 {
 			return placedServer{}, tooMany(len(found), want, st.Name)
 		}
+
 		if len(found) == 1 {
 			if slices.Contains(op.Containers, st.Name) {
 				return found[0], nil // a sidecar may run a temporary server, as during a backup
@@ -325,9 +328,12 @@ func eligible(pod *corev1.Pod, declared string) ([]corev1.ContainerStatus, error
 	want, who := declared, "the policy"
 	if want == "" {
 		var ok bool
-		if want, ok = pod.Annotations[containerAnnotation]; !ok {
+
+		want, ok = pod.Annotations[containerAnnotation]
+		if !ok {
 			return pod.Status.ContainerStatuses, nil
 		}
+
 		who = "annotation " + containerAnnotation
 	}
 	var names []string

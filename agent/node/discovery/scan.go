@@ -128,12 +128,17 @@ func (s *scanner) scan(ctx context.Context) (*view, error) {
 		clear(s.exclusive)
 	}
 	var err error
-	if v.groups, err = readHierarchy(s.opts.CgroupRoot); err != nil {
+
+	v.groups, err = readHierarchy(s.opts.CgroupRoot)
+	if err != nil {
 		return nil, err
 	}
-	if v.hostNetNS, err = s.proc.netns(s.opts.HostPID); err != nil {
+
+	v.hostNetNS, err = s.proc.netns(s.opts.HostPID)
+	if err != nil {
 		return nil, fmt.Errorf("read the host's network namespace from process %d (the agent needs root, CAP_SYS_PTRACE and the host's pid namespace): %w", s.opts.HostPID, err)
 	}
+
 	if err := v.readProcesses(); err != nil {
 		return nil, err
 	}

@@ -90,9 +90,12 @@ func (s search) identify(v *view, p placedServer, spec Spec, alone bool) placedS
 		// Assume that the runtime has not changed.
 		p.id = lastRuntime + id
 	}
-	if p.container = containerInSources(spec.MountSources, s.uid); p.container == "" {
+
+	p.container = containerInSources(spec.MountSources, s.uid)
+	if p.container == "" {
 		p.container = v.containerName(p.pid, s.uid)
 	}
+
 	switch {
 	case p.container != "":
 	case id == lastID && id != "":

@@ -126,9 +126,12 @@ func (v *view) isCurrent(c *candidate) (bool, error) {
 		}
 	}
 	var err error
-	if c.netns, err = v.netnsOf(c.pid); err != nil {
+
+	c.netns, err = v.netnsOf(c.pid)
+	if err != nil {
 		return false, err
 	}
+
 	if c.known.start != c.start || c.known.netns != c.netns {
 		c.known = socketCache{}
 	}
@@ -263,10 +266,13 @@ func (v *view) accept(c *candidate) {
 	slices.Sort(srv.ports)
 	srv.ports = slices.Compact(srv.ports)
 	var err error
-	if srv.cgroup, err = v.cgroupOf(c.pid); err != nil {
+
+	srv.cgroup, err = v.cgroupOf(c.pid)
+	if err != nil {
 		v.failed(c, err)
 		return
 	}
+
 	v.servers = append(v.servers, srv)
 	v.mains[c.pid] = !srv.engine.Gateway()
 }

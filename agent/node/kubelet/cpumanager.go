@@ -129,9 +129,11 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 
 // computeSharedPool computes the shared and reserved CPUs from the state file and the pod resources API.
 func (m *Assignments) computeSharedPool(pool numa.CPUSet, given *PodResources) error {
-	if m.Shared = pool; pool.Len() == 0 {
+	m.Shared = pool
+	if pool.Len() == 0 {
 		m.Shared = cpuSet(given.Allocatable)
 	}
+
 	// The file can be stale, because the kubelet writes it after it assigns CPUs.
 	m.Shared = m.Shared.Minus(cpuSet(given.Taken))
 	if m.Shared.Len() == 0 {
@@ -303,9 +305,12 @@ func (mo *Monitor) RestrictToSharedPool(in *state.Instance, files []change.FileC
 		if err != nil {
 			return fmt.Errorf("parse the new CPU list: %w", err)
 		}
-		if want = want.Intersect(m.Shared); want.Len() == 0 {
+
+		want = want.Intersect(m.Shared)
+		if want.Len() == 0 {
 			want = m.Shared
 		}
+
 		f.New = want.String()
 	}
 	return nil

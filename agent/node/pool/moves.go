@@ -34,9 +34,12 @@ func (p *Pool) moves() []state.PoolMove {
 				c.delta[r] = -has
 				relieves = relieves || has > 0 && p.above(from, resource(r), state.PoolBlue)
 			}
-			if c.to = p.bestDestination(m, from.node); c.to < 0 || !relieves {
+
+			c.to = p.bestDestination(m, from.node)
+			if c.to < 0 || !relieves {
 				continue
 			}
+
 			c.enough = p.below(from, c.delta, state.PoolBlue)
 			if best == nil || c.compare(best) < 0 {
 				best = &c

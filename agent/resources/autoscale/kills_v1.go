@@ -22,13 +22,18 @@ type oomWatch struct {
 
 func watchOOMs(container, dir string) (_ *oomWatch, err error) {
 	w := &oomWatch{container: container, dir: dir}
-	if w.above.fd, err = subscribe(filepath.Dir(cgroup.PodPath(dir))); err != nil {
+
+	w.above.fd, err = subscribe(filepath.Dir(cgroup.PodPath(dir)))
+	if err != nil {
 		return nil, err
 	}
-	if w.own.fd, err = subscribe(dir); err != nil {
+
+	w.own.fd, err = subscribe(dir)
+	if err != nil {
 		unix.Close(w.above.fd)
 		return nil, err
 	}
+
 	return w, nil
 }
 

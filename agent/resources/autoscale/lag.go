@@ -29,9 +29,12 @@ func (l *lag) add(now time.Time, a *state.Active) bool {
 		return false
 	}
 	before := *l
-	if l.known = true; a.Lag != nil {
+
+	l.known = true
+	if a.Lag != nil {
 		l.delay = *a.Lag
 	}
+
 	if a.LagBytes != nil {
 		l.bytes = *a.LagBytes
 	}

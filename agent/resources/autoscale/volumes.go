@@ -45,9 +45,12 @@ func (v *Volumes) Add(next *state.Snapshot) {
 		if in.Declared == nil {
 			continue
 		}
-		if v.known[in.ID] = before[in.ID]; v.known[in.ID] == nil {
+
+		v.known[in.ID] = before[in.ID]
+		if v.known[in.ID] == nil {
 			v.known[in.ID] = map[string]*volume{}
 		}
+
 		for _, d := range survey.Directories {
 			t := cmp.Or(v.known[in.ID][d.Name], &volume{})
 			v.known[in.ID][d.Name] = t

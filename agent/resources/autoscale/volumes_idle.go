@@ -54,7 +54,8 @@ func (v *IdleVolumes) Measure(_ context.Context, snap *state.Snapshot) {
 	v.devices = map[string]string{}
 	for i := range snap.Instances {
 		if in := &snap.Instances[i]; in.Autoscale != nil {
-			if v.devices[in.PodUID] = known[in.PodUID]; known[in.PodUID] == "" {
+			v.devices[in.PodUID] = known[in.PodUID]
+			if known[in.PodUID] == "" {
 				v.devices[in.PodUID] = v.deviceOf(in)
 			}
 		}

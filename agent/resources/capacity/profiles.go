@@ -49,10 +49,13 @@ func OpenProfiles(stateDir string, log *slog.Logger) *Profiles {
 	}
 	if err == nil {
 		var book *profile.Book
-		if book, err = profile.Decode(data); err == nil {
+
+		book, err = profile.Decode(data)
+		if err == nil {
 			p.book = book
 			return p
 		}
+
 		err = host.SetAside("the profile file", p.path, err)
 	}
 	p.note = []string{fmt.Sprintf("instance profiles were reset: %s", units.OneLine(err))}

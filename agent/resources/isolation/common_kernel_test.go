@@ -189,7 +189,9 @@ func requireShortRepliesPass(t *testing.T, f *fixture, l net.Listener, bulk net.
 	go func() {
 		for chunk := make([]byte, 1<<16); ; {
 			n, err := bulk.Read(chunk)
-			if received.Add(int64(n)); err != nil {
+
+			received.Add(int64(n))
+			if err != nil {
 				return
 			}
 		}

@@ -59,7 +59,9 @@ func BenchmarkHundredPods(b *testing.B) {
 		dir := podsRoot + "/" + name
 		f.create(dir, dir+"/main")
 		f.addPod(name, dir)
-		if f.start(dir, "exec sleep 600"); i < 50 {
+
+		f.start(dir, "exec sleep 600")
+		if i < 50 {
 			in := *f.db
 			in.ID, in.PodUID, in.Cgroup.Path, in.Statements = name, name, dir+"/main", &state.Statements{}
 			f.snap.Instances, f.declared = append(f.snap.Instances, in), append(f.declared, state.Declared{PodUID: name})

@@ -195,7 +195,8 @@ func (l *ledger) decide(pod string, s setting, f change.FileChange, now time.Tim
 		}
 		delete(l.Entries, s.key())
 		// The kubelet sets a new weight when it resizes a pod. That is no conflict.
-		if next.Millicores = l.millicores(s); known && next.Millicores == e.Millicores {
+		next.Millicores = l.millicores(s)
+		if known && next.Millicores == e.Millicores {
 			conflict.Record(now)
 		}
 	}

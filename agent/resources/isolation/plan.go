@@ -90,9 +90,11 @@ func (p planner) plan(all []database) (goals []goal) {
 	}
 	for _, db := range all {
 		add := func(name string, g goal) {
-			if g.pod, g.name = db.uid, name; db.noCgroup != "" {
+			g.pod, g.name = db.uid, name
+			if db.noCgroup != "" {
 				g.settings, g.problem = nil, db.noCgroup
 			}
+
 			goals = append(goals, g)
 		}
 		for _, l := range db.limits.List() {

@@ -100,24 +100,33 @@ func (e *enforcer) inspect(
 			t = &tenant{configured: configured, atLimit: map[state.Limit]time.Duration{}}
 		}
 		e.tenants[d.PodUID] = t
-		if t.in = e.node.instances[d.PodUID]; t.in == nil {
+
+		t.in = e.node.instances[d.PodUID]
+		if t.in == nil {
 			// An outdated limit may be what keeps the server from starting.
-			if paused[d.PodUID] = configured == t.configured; !paused[d.PodUID] {
+			paused[d.PodUID] = configured == t.configured
+			if !paused[d.PodUID] {
 				t.database, t.volumeChecked = database{}, time.Time{}
 			}
 		} else if !paused[d.PodUID] {
 			t.uid, t.grade, t.limits, t.configured = d.PodUID, gradeOf(rules, d.PodUID), d.Limits, configured
-			if t.status = (state.Isolation{Limits: d.Limits.List()}); rules.NodePool != "" {
+
+			t.status = (state.Isolation{Limits: d.Limits.List()})
+			if rules.NodePool != "" {
 				t.status.Grade = t.grade
 			}
-			if e.locate(t, snap); rules.Throttle {
+
+			e.locate(t, snap)
+			if rules.Throttle {
 				_, err := e.node.sampler()
 				t.report("throttling", false, e.blindSpot(t), units.OneLine(err))
 			}
+
 			if t.grade != state.GradeNormal && slices.Contains(rules.Protect, state.ProtectDisk) {
 				t.noWeights = e.whyNoWeights(t, users)
 			}
 		}
+
 		if t.uid != "" {
 			all = append(all, t.database)
 		}

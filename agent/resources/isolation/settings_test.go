@@ -61,9 +61,12 @@ func TestARestoredWeightMatchesTheCurrentSize(t *testing.T) {
 	for _, byKubelet := range []bool{false, true} {
 		f := onFakeNode(t, t.TempDir(), "CPU")
 		f.apply()
-		if f.write(fakePod, "cpu.max", "200000 100000"); byKubelet {
+
+		f.write(fakePod, "cpu.max", "200000 100000")
+		if byKubelet {
 			f.write(fakePod, "cpu.weight", "79")
 		}
+
 		require.Empty(t, f.apply())
 		require.Equal(t, "10000", f.read(fakePod, "cpu.weight"))
 		f.rules.Protect = nil

@@ -170,9 +170,11 @@ func readFile(dir, name string) string {
 
 // number returns 0 for a text that is neither a number nor "max".
 func number(text string) float64 {
-	if text = strings.TrimSpace(text); text == "max" {
+	text = strings.TrimSpace(text)
+	if text == "max" {
 		return math.MaxInt64
 	}
+
 	n, _ := strconv.ParseFloat(text, 64)
 	return n
 }

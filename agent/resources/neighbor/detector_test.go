@@ -66,7 +66,8 @@ func TestPageCacheAndNetworkAreOnlySuspected(t *testing.T) {
 func TestNextAgentFindsTheSameNeighbor(t *testing.T) {
 	for _, r := range resources {
 		s := simulate(r, 1, func(s *simulation) {
-			if s.rules.Throttle = false; r == state.SharedDisk { // even its queue is faster than slowRequest
+			s.rules.Throttle = false
+			if r == state.SharedDisk { // even its queue is faster than slowRequest
 				s.service, s.overload, s.pages = 100*time.Microsecond, time.Millisecond, 5
 			}
 		})
@@ -371,7 +372,9 @@ func TestWaitsBeforeShortStatements(t *testing.T) {
 			s.service, s.extra.CPU = 10*time.Microsecond, 50*time.Microsecond
 		})
 		s.demand["a"] = 900
-		if s.run(15); named {
+
+		s.run(15)
+		if named {
 			require.Contains(t, s.finding(t).Action, "became faster")
 		} else {
 			require.Empty(t, s.reported())

@@ -63,22 +63,31 @@ func (k *disk) update(now DiskCounters, elapsed time.Duration) {
 	k.depth, k.load = (read.Seconds+written.Seconds)/seconds, (read.cost()+written.cost())/seconds
 	// Reads and writes differ too much for one mean, so the direction that takes more time stands for the disk.
 	main := read
-	if k.usual = &k.usualRead; written.Seconds > read.Seconds {
+
+	k.usual = &k.usualRead
+	if written.Seconds > read.Seconds {
 		main, k.usual = written, &k.usualWrite
 	}
+
 	k.latency = main.Seconds / max(main.Requests, 1)
 	k.queued = k.depth >= queueDepth || (now.Busy-was.Busy).Seconds() >= fullUtilization*seconds
 	high := k.usual.exceeded(k.latency, highFactor) || !k.usual.known() && k.latency >= slowRequest.Seconds()
-	if k.congested = k.queued && high; main.Requests < minRequests {
+
+	k.congested = k.queued && high
+	if main.Requests < minRequests {
 		return
 	}
-	if k.slowSteps++; k.queued || !k.usual.exceeded(main.Seconds/main.cost(), changeFactor) { // large requests take longer
+
+	k.slowSteps++
+	if k.queued || !k.usual.exceeded(main.Seconds/main.cost(), changeFactor) { // large requests take longer
 		k.slowSteps = 0
 	}
+
 	// What is learned from a queue could follow a neighbor that grows slowly.
 	if !k.queued || !high && (!k.usual.known() || k.latency < k.usual.value) {
 		// One outlier among the first samples must not hide every later queue.
-		if k.usual.add(k.latency); k.usual.samples <= 2*learnSteps {
+		k.usual.add(k.latency)
+		if k.usual.samples <= 2*learnSteps {
 			k.usual.value = min(k.usual.value, changeFactor*k.latency)
 		}
 	}
@@ -96,9 +105,11 @@ func (d *Detector) readDisks(elapsed time.Duration) {
 	known := d.disks
 	d.disks = map[string]*disk{}
 	for device, counters := range d.node.Disks() {
-		if d.disks[device] = known[device]; known[device] == nil {
+		d.disks[device] = known[device]
+		if known[device] == nil {
 			d.disks[device] = &disk{counters: counters}
 		}
+
 		d.disks[device].update(counters, elapsed)
 	}
 }

@@ -50,7 +50,9 @@ func (v *victim) addRoundTrip(now time.Time, roundTrip time.Duration) {
 		return
 	}
 	v.latency.add(roundTrip.Seconds())
-	if v.slowTrips = 0; margin == minAddedRoundTrip {
+
+	v.slowTrips = 0
+	if margin == minAddedRoundTrip {
 		v.callRate = max(callRate, 0.99*v.callRate) // it must not follow a client that gets quieter
 	}
 }

@@ -68,9 +68,12 @@ func simulate(r state.SharedResource, seed uint64, setUp ...func(*simulation)) *
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		s.all[name] = &Pod{UID: name, Namespace: "batch", Name: name, Grade: state.GradeNormal}
 	}
-	if s.Detector = NewDetector(s, nil); r == state.SharedDisk {
+
+	s.Detector = NewDetector(s, nil)
+	if r == state.SharedDisk {
 		s.meter = reads
 	}
+
 	for _, f := range setUp {
 		f(s)
 	}
@@ -82,7 +85,8 @@ func (s *simulation) Usage(r state.SharedResource) map[string]Usage {
 	s.reads++
 	all := map[string]Usage{}
 	for uid := range s.all {
-		switch all[uid] = (Usage{}); {
+		all[uid] = (Usage{})
+		switch {
 		case r != s.resource:
 		case r == state.SharedNetwork:
 			all[uid][s.meter] = s.used[uid] * (1 << 20)
@@ -105,9 +109,12 @@ func (s *simulation) Memory() Memory {
 		return Memory{}
 	}
 	m := Memory{Used: shares{}, Cached: shares{"db": s.demand["db"] * (1 << 20)}, HasReclaimed: true, Reclaimed: s.demand[Host] * (1 << 20)}
-	if m.Refaulted = (shares{"db": m.Reclaimed}); s.noRefaults {
+
+	m.Refaulted = (shares{"db": m.Reclaimed})
+	if s.noRefaults {
 		m.Refaulted["db"] = 0
 	}
+
 	for uid := range s.all {
 		m.Used[uid] = s.demand[uid] * (1 << 20)
 	}
@@ -150,9 +157,12 @@ func (s *simulation) run(seconds int) {
 
 func (s *simulation) serve(rates shares) {
 	wait := time.Duration((0.9 + 0.2*s.random.Float64()) * float64(s.service))
-	if s.waiting = rates.total() > 1000; s.waiting {
+
+	s.waiting = rates.total() > 1000
+	if s.waiting {
 		wait += s.overload
 	}
+
 	db, spent := s.all["db"], s.extra
 	switch s.resource {
 	case state.SharedCPU:

@@ -37,7 +37,8 @@ func (d *Detector) throttle(rules *state.IsolationRules) map[Key]Cap {
 			caps[key] = Cap{c.meter, int64(c.limit) + 1}
 		}
 		for _, f := range findings {
-			if f.setAction(cmp.Or(exempt(f), why)); f.Capped && c.confirmed && c.victim == f.victim {
+			f.setAction(cmp.Or(exempt(f), why))
+			if f.Capped && c.confirmed && c.victim == f.victim {
 				f.Suspected, f.Action = false, "the neighbor was capped, and the database became faster"
 			}
 		}

@@ -144,9 +144,12 @@ func (d *Detector) attribute(v *victim, s sample, describe func(sum sample, perc
 		v.window = nil // the share of a deleted neighbor would hide the next one
 	}
 	s.bad = s.material(s.behind.total() - s.behind[v.Pod] - s.behind[Host])
-	if v.window = append(v.window.last(windowSamples-1), s); len(s.behind) == 0 {
+
+	v.window = append(v.window.last(windowSamples-1), s)
+	if len(s.behind) == 0 {
 		return
 	}
+
 	sum := v.window.episode().sum()
 	total := sum.behind.total()
 	if total < minWait.Seconds() {

@@ -229,7 +229,9 @@ func (as *assignments) addDedicatedCores(w *numa.Workload, in *state.InstanceSta
 	if c.cpus.Len() == 0 {
 		return
 	}
-	if w.CPUs, w.Cores = c.cpus, numa.Cores(in.Cores); w.Cores == numa.SharedCores {
+
+	w.CPUs, w.Cores = c.cpus, numa.Cores(in.Cores)
+	if w.Cores == numa.SharedCores {
 		w.Cores = numa.OwnCores // they stay dedicated until the reconciler releases them
 	}
 }

@@ -110,15 +110,19 @@ func (ca *cpuAllocator) allocate(snap *state.Snapshot, in *state.InstanceStatus,
 	w := workload(in)
 	w.Nodes, w.Cores, w.CPUs = on, numa.Cores(in.Cores), now.cpus
 	if w.Cores != numa.SharedCores {
-		if c.why = ca.mustShare(snap, in); c.why != "" {
+		c.why = ca.mustShare(snap, in)
+		if c.why != "" {
 			w.Cores = numa.SharedCores
 		}
 	}
 	var others []numa.Workload
 	if len(snap.Nodes) == 1 {
 		others = ca.singleNodeWorkloads(snap, t, w.Cores)
-	} else if others = ca.assignments.confined(snap.Instances); in.Cores != "" {
-		ca.markUnmanagedCPUs(snap, others)
+	} else {
+		others = ca.assignments.confined(snap.Instances)
+		if in.Cores != "" {
+			ca.markUnmanagedCPUs(snap, others)
+		}
 	}
 	others = slices.DeleteFunc(others, func(w numa.Workload) bool { return w.ID == in.ID })
 	cpus, missing := numa.NewLedger(t, others...).CPUs(&w)

@@ -173,9 +173,12 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 	// The snapshot can predate a manual pin.
 	was := rc.assignments.coresOf(in.Cgroup.ID)
 	in.Cores = wantedCores(&in, was.requested)
-	if in.Resources, err = host.ReadCgroup(g); err != nil {
+
+	in.Resources, err = host.ReadCgroup(g)
+	if err != nil {
 		return false, err
 	}
+
 	has, errHas := numa.ParseCPUSet(in.Resources.CPUs)
 	t, err := rc.cpus.availableTopology(&in.Instance)
 	if err := errors.Join(errHas, err); err != nil {
@@ -213,15 +216,20 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 		if err := rc.pins.recordCores(&in.Instance, coreAllocation{requested: cores.requested, cpus: cores.cpus, divided: true}); err != nil {
 			return false, err
 		}
-		if wrote = !may.Equal(has); wrote {
+
+		wrote = !may.Equal(has)
+		if wrote {
 			if err := rc.placer.setCPUs(ctx, tx, &in, g, may, on); err != nil {
 				return false, errors.Join(err, rc.pins.recordCores(&in.Instance, coreAllocation{requested: cores.requested, why: units.OneLine(err), divided: true}))
 			}
 		}
 	}
-	if h.share = may; cores.divided {
+
+	h.share = may
+	if cores.divided {
 		rc.watchCpuset(h, &in)
 	}
+
 	rc.tracker.placed(h, on)
 	return wrote, rc.pins.recordCores(&in.Instance, cores)
 }

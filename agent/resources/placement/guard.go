@@ -38,9 +38,11 @@ func readNodeMemory(h *host.Host, nodes []state.Node) (m nodeMemory, err error) 
 	m.Topology = memoryTopology(nodes)
 	var total int64
 	for i, n := range m.Nodes {
-		if m.Nodes[i], err = numa.ReadMemory(h.SysRoot(), n); err != nil {
+		m.Nodes[i], err = numa.ReadMemory(h.SysRoot(), n)
+		if err != nil {
 			return m, err
 		}
+
 		total += n.MemTotalBytes
 	}
 	// Database hosts often raise this setting to gigabytes. If it is unreadable, the margin covers the default.

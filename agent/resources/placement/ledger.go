@@ -124,9 +124,12 @@ func (sc *scheduler) destination(
 	if err := sc.addHugePages(&w, in); err != nil {
 		return to, err
 	}
-	if w.Blue, err = sc.aboveBlue(snap, in); err != nil {
+
+	w.Blue, err = sc.aboveBlue(snap, in)
+	if err != nil {
 		return to, err
 	}
+
 	w.Near = t.Near(in.DataDevice.String())
 	// Place counts huge page pools as foreign usage, which it ignores on the workload's current nodes.
 	ordinary := &numa.Topology{Nodes: slices.Clone(t.Nodes)}
@@ -148,9 +151,11 @@ func (sc *scheduler) destination(
 
 // addHugePages adds an instance's touched and untouched huge pages to its workload.
 func (sc *scheduler) addHugePages(w *numa.Workload, in *state.InstanceStatus) (err error) {
-	if w.UntouchedHugePages, err = sc.migrator.untouchedHugePages(&in.Instance); err != nil {
+	w.UntouchedHugePages, err = sc.migrator.untouchedHugePages(&in.Instance)
+	if err != nil {
 		return err
 	}
+
 	w.HugePages, err = sc.migrator.hugePagesOf(&in.Instance)
 	return err
 }

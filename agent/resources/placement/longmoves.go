@@ -134,9 +134,12 @@ func (p *pinning) deferCPUs() {
 func (pl *placer) migrate(p *pinning) (left int64, err error) {
 	deferred := len(p.deferred) > 0
 	p.migration.halfway = func() error { return pl.moveCPUs(p) }
-	if left, err = pl.migrator.migrate(&p.in.Instance, p.group, p.migration); err != nil || left > maxSyncBytes {
+
+	left, err = pl.migrator.migrate(&p.in.Instance, p.group, p.migration)
+	if err != nil || left > maxSyncBytes {
 		return left, err
 	}
+
 	pl.moves.recordDuration(p.estimate, time.Since(p.migration.began))
 	if err := pl.moveCPUs(p); err != nil || !deferred {
 		return left, err

@@ -56,9 +56,11 @@ const (
 // available memory. It stops no process and holds no lock. It returns the bytes that could not move,
 // such as pages under I/O.
 func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (left int64, err error) {
-	if left, _, err = mg.remoteMemory(g, m.nodes); err != nil {
+	left, _, err = mg.remoteMemory(g, m.nodes)
+	if err != nil {
 		return 0, err
 	}
+
 	if m.all.CompareAndSwap(0, left) {
 		m.left.Store(left)
 	}
@@ -101,9 +103,12 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 		stuck, err = mover.Move(m.ctx, pids)
 		var all int64
 		var serr error
-		if left, all, serr = mg.remoteMemory(g, m.nodes); serr != nil {
+
+		left, all, serr = mg.remoteMemory(g, m.nodes)
+		if serr != nil {
 			return left, errors.Join(err, serr)
 		}
+
 		if err := advance(left); err != nil {
 			return left, err
 		}
@@ -253,9 +258,12 @@ func (mg *migrator) sweep(p *pinning, out *writer.Outcome) error {
 	if err != nil {
 		return fmt.Errorf("pin %q: it is restricted to %s, but its memory did not migrate: %w", p.in.ID, host.DescribeNodes(p.migration.nodes), err)
 	}
-	if out.Resources, err = mg.host.Stat(&p.in.Instance); err != nil {
+
+	out.Resources, err = mg.host.Stat(&p.in.Instance)
+	if err != nil {
 		return fmt.Errorf("read back %q: %w", p.in.ID, err)
 	}
+
 	stays := bytesOutside(p.migration.nodes.List(), out.Resources)
 	out.Reasons = append(out.Reasons, fmt.Sprintf("%dMi of memory migrated in %s (estimated: %s)",
 		max(p.migration.migrated, p.stray-stays)>>20, units.Duration(time.Since(p.migration.began)), units.Duration(p.estimate.takes)))

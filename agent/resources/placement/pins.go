@@ -115,9 +115,12 @@ func (ps *pinStore) recordLists(in *state.Instance, back []change.FileChange) er
 		if name := filepath.Base(c.Path); name != "cpuset.cpus" && name != "cpuset.mems" || slices.ContainsFunc(pins[i].Files, func(o pinFile) bool { return o.Path == f.Path }) {
 			continue
 		}
-		if f.New, err = f.read(); err != nil {
+
+		f.New, err = f.read()
+		if err != nil {
 			return err
 		}
+
 		pins[i].Files = append(pins[i].Files, f)
 	}
 	pins[i].inferNodes()
@@ -167,9 +170,12 @@ func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) 
 	pins = slices.DeleteFunc(pins, func(p pin) bool {
 		return !p.Gone.IsZero() && (p.requestedNodes().Len() == 0 || len(pins) >= maxPins || time.Since(p.Gone) > pinRetention || wasPinOf(&p, in))
 	})
-	if i = slices.IndexFunc(pins, func(p pin) bool { return isPinOf(&p, in) }); i >= 0 {
+
+	i = slices.IndexFunc(pins, func(p pin) bool { return isPinOf(&p, in) })
+	if i >= 0 {
 		return pins, i, nil
 	}
+
 	if len(pins) >= maxPins {
 		return nil, 0, fmt.Errorf("%s has reached its maximum of %d pinned cgroups: unpin some instances first", filepath.Join(ps.host.StateDir(), PinsFile), len(pins))
 	}

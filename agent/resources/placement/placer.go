@@ -181,9 +181,12 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	if tx.Closed() {
 		return p, reject.ErrClosing
 	}
-	if ctx, err = reject.IfCanceled(ctx); err != nil {
+
+	ctx, err = reject.IfCanceled(ctx)
+	if err != nil {
 		return p, err
 	}
+
 	snap, in, err := pl.snapshots.Target(ref, o.PodUID)
 	if err != nil {
 		return p, err
@@ -193,9 +196,11 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	}
 	var move *moveRecord
 	if o.rebalance {
-		if move, err = pl.rebalancer.checkMove(snap, in, *node); err != nil {
+		move, err = pl.rebalancer.checkMove(snap, in, *node)
+		if err != nil {
 			return p, err
 		}
+
 		policy = placementPolicy(in)
 		if !o.DryRun {
 			// Record a rejection as a failure, so that this instance does not block the moves of others.
@@ -214,9 +219,12 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	}
 	wants := *in // copy, because the snapshot is shared
 	in, p.in = &wants, &wants
-	if p.group, err = pl.host.Open(&in.Instance); err != nil {
+
+	p.group, err = pl.host.Open(&in.Instance)
+	if err != nil {
 		return p, reject.Refused(err)
 	}
+
 	if o.Everywhere {
 		p.out, err = pl.unpin(ctx, tx, &p, o.DryRun)
 		return p, err
@@ -262,9 +270,12 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 		return p, reject.Refused(fmt.Errorf("pin %q to dedicated cores: %s", in.ID, strings.Join(where.Reasons, "; ")))
 	}
 	to := numa.NewCPUSet(where.Mems...)
-	if p.widen, p.narrow, err = p.group.PlanMove(where.CPUs.String(), to.String()); err != nil {
+
+	p.widen, p.narrow, err = p.group.PlanMove(where.CPUs.String(), to.String())
+	if err != nil {
 		return p, reject.Refused(fmt.Errorf("plan pin of %q: %w", in.ID, err))
 	}
+
 	now, err := pl.host.Stat(&in.Instance)
 	if err != nil {
 		return p, fmt.Errorf("read cgroup of %q: %w", in.ID, err)
@@ -334,9 +345,11 @@ func (pl *placer) unpin(ctx context.Context, tx *writer.Tx, p *pinning, dryRun b
 // widen saves a pin for the next agent and for Uninstall, and then applies the writes that precede the
 // migration.
 func (pl *placer) widen(ctx context.Context, tx *writer.Tx, p *pinning, to numa.CPUSet) (err error) {
-	if p.migration, err = pl.migrations.begin(&p.in.Instance, to); err != nil {
+	p.migration, err = pl.migrations.begin(&p.in.Instance, to)
+	if err != nil {
 		return err
 	}
+
 	p.migration.expect(p.estimate)
 	defer func() {
 		if err != nil {
@@ -353,13 +366,16 @@ func (pl *placer) widen(ctx context.Context, tx *writer.Tx, p *pinning, to numa.
 	if err := pl.pins.recordCores(&p.in.Instance, p.cores); err != nil {
 		return reject.Refused(fmt.Errorf("save the cores of %q (nothing was changed): %w", p.in.ID, err))
 	}
-	if p.out, err = pl.pins.write(ctx, tx, p.in, p.widen, false); err != nil {
+
+	p.out, err = pl.pins.write(ctx, tx, p.in, p.widen, false)
+	if err != nil {
 		err = errors.Join(err, pl.pins.recordCores(&p.in.Instance, coreAllocation{requested: p.cores.requested, divided: p.cores.divided}))
 		if p.resumed {
 			return err // keep the target, so that the pin is retried
 		}
 		return errors.Join(err, pl.pins.recordGoal(&p.in.Instance, numa.CPUSet{}))
 	}
+
 	return nil
 }
 

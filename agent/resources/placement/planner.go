@@ -96,7 +96,9 @@ func (pn *planner) thresholdUpdater(snap *state.Snapshot, t *numa.Topology, plac
 		}
 		for i := range placed {
 			w := &placed[i]
-			if w.Blue, err = p.AboveBlue(pn.capacity.Member(at[w.ID])); err != nil {
+
+			w.Blue, err = p.AboveBlue(pn.capacity.Member(at[w.ID]))
+			if err != nil {
 				return fmt.Errorf("compute the node's pool usage: %w", err)
 			}
 		}

@@ -160,11 +160,14 @@ func (pl *placer) restoreMems(p *pinning, left int64) error {
 	if err != nil {
 		return fmt.Errorf("read its previous memory nodes: %w", err)
 	}
-	if left = max(left, bytesOutside(had.List(), now)); left > maxSyncBytes {
+
+	left = max(left, bytesOutside(had.List(), now))
+	if left > maxSyncBytes {
 		err = fmt.Errorf("%dMi of its memory remains on %s, which it can continue to use", left>>20, host.DescribeNodes(p.migration.nodes))
 	} else if _, err = pl.pins.write(context.Background(), tx, p.in, p.undoWrites("cpuset.mems", memoryMigrateFile), false); err != nil {
 		return fmt.Errorf("restore its previous memory nodes: %w", err)
 	}
+
 	return errors.Join(err, pl.pins.recordGoal(&p.in.Instance, numa.CPUSet{}))
 }
 

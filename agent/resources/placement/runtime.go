@@ -15,9 +15,12 @@ import (
 func (pl *placer) syncRuntime(ctx context.Context, in *state.InstanceStatus) {
 	now := *in
 	var err error
-	if now.Resources, err = pl.host.Stat(&in.Instance); err == nil {
+
+	now.Resources, err = pl.host.Stat(&in.Instance)
+	if err == nil {
 		pl.publishPlaces(pl.snapshots.Latest().Nodes, []state.InstanceStatus{now})
 	}
+
 	if err := pl.runtimeSync.Sync(ctx, &in.Instance, true, pl.runtime.Tell); err != nil {
 		pl.log.Error("limits changed unexpectedly during a pin", "component", "cri", "instance", in.ID, "err", err)
 	}

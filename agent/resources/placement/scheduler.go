@@ -56,13 +56,17 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 	if p, ok := fitsPreviousNodes(t, &r, home); ok {
 		var c coreAllocation
 		p.CPUs, c = sc.cpus.allocate(snap, in, t, numa.NewCPUSet(p.Mems...))
-		if p.Own = c.cpus.Len() > 0; c.why != "" {
+
+		p.Own = c.cpus.Len() > 0
+		if c.why != "" {
 			return p, reject.Refused(fmt.Errorf("place %q on dedicated cores: %s", in.ID, c.why))
 		}
+
 		return p, nil
 	}
 	if node == nil {
-		if r.Blue, err = sc.aboveBlue(snap, in); err != nil {
+		r.Blue, err = sc.aboveBlue(snap, in)
+		if err != nil {
 			return numa.Placement{}, err
 		}
 	}

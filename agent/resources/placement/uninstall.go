@@ -80,7 +80,9 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 	if stays > 0 {
 		fmt.Fprintf(w, "%s: keeps its pinned memory nodes in addition to its original ones: %dMi is on them, and migrating it would block container starts on the node\n", p.Instance, stays>>20)
 	}
-	if files = append(files, p.restoreMemoryMigrate()...); len(files) > 0 {
+
+	files = append(files, p.restoreMemoryMigrate()...)
+	if len(files) > 0 {
 		out, err := rs.pins.write(ctx, tx, in, files, false)
 		if errors.Is(err, cgroup.ErrGone) {
 			return rs.pins.forget(&in.Instance)
@@ -95,6 +97,7 @@ func (rs *restorer) restore(ctx context.Context, tx *writer.Tx, p pin, w io.Writ
 			fmt.Fprintf(w, "%s: %s\n", p.Instance, c)
 		}
 	}
+
 	return rs.pins.forget(&in.Instance)
 }
 
@@ -123,7 +126,8 @@ func (rs *restorer) planRestore(in *state.Instance, back []pinFile) ([]change.Fi
 			continue
 		}
 		if all == nil {
-			if all, err = g.PlanPin("", ""); err != nil {
+			all, err = g.PlanPin("", "")
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -156,9 +160,12 @@ func (rs *restorer) leaveMemory(in *state.Instance, files []change.FileChange) (
 	if err := errors.Join(errHuge, errNow, errHas, errOriginal, errStray); err != nil {
 		return nil, 0, fmt.Errorf("read its memory placement: %w", err)
 	}
-	if stray += bytesOutside(original.List(), state.Resources{NodeBytes: huge}); stray <= maxSyncBytes {
+
+	stray += bytesOutside(original.List(), state.Resources{NodeBytes: huge})
+	if stray <= maxSyncBytes {
 		return files, 0, nil
 	}
+
 	files[i].New = original.Union(has).String()
 	return files, stray, nil
 }

@@ -218,7 +218,8 @@ func (rc *reconciler) withRepinTarget(snap *state.Snapshot, in *state.InstanceSt
 	}
 	to := w.Nodes
 	if checkLimit(snap.Nodes, placed, &w) != nil || ledgerWithout(memory.Topology, placed, in.ID).MissingHugePages(&w) > 0 {
-		if to, err = rc.scheduler.destination(snap, in, placed, w); err != nil {
+		to, err = rc.scheduler.destination(snap, in, placed, w)
+		if err != nil {
 			return err
 		}
 	}

@@ -121,7 +121,9 @@ func adviseCPU(s Subject, p peak, mayLower bool) []Advice {
 		if p.max > need {
 			a.Evidence = append(a.Evidence, fmt.Sprintf("the busiest minute of recent weeks used %s", cores(p.max)))
 		}
-		if a.Evidence = append(a.Evidence, propose(p.max)); a.Proposed > sizing.Smaller(a.Limit) {
+
+		a.Evidence = append(a.Evidence, propose(p.max))
+		if a.Proposed > sizing.Smaller(a.Limit) {
 			return nil
 		}
 	default:

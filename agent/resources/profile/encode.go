@@ -42,9 +42,12 @@ func (b *Book) Encode() ([]byte, error) {
 		data = binary.LittleEndian.AppendUint64(data, uint64(r.seen.Unix()))
 		data = binary.LittleEndian.AppendUint64(data, uint64(r.followed.Unix()))
 		var err error
-		if data, err = binary.Append(data, binary.LittleEndian, &r.week); err != nil {
+
+		data, err = binary.Append(data, binary.LittleEndian, &r.week)
+		if err != nil {
 			return nil, fmt.Errorf("encode profile of %q: %w", r.id, err)
 		}
+
 		if _, err := z.Write(data); err != nil {
 			return nil, fmt.Errorf("pack profiles: %w", err)
 		}
@@ -81,9 +84,12 @@ func Decode(data []byte) (*Book, error) {
 		}
 		var id string
 		e := new(entry)
-		if id, rest, err = e.decode(rest); err != nil {
+
+		id, rest, err = e.decode(rest)
+		if err != nil {
 			return nil, err
 		}
+
 		b.entries[id] = e
 	}
 	return b, nil

@@ -103,7 +103,8 @@ func (c *column) decodeFields(structs []reflect.Value) error {
 func (c *column) decodeMembers(collections []reflect.Value, listOf []int64) (err error) {
 	lists := make([][]int64, len(c.Texts))
 	for i, text := range c.Texts {
-		if lists[i], err = parseNumbers(text); err != nil {
+		lists[i], err = parseNumbers(text)
+		if err != nil {
 			return err
 		}
 	}

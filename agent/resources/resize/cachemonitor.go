@@ -74,7 +74,9 @@ func (cm *cacheMonitor) ReportCaches(next *state.Snapshot) {
 		if r := cm.reading(in.ID); size == nil && r.bytes > 0 {
 			size, at = &r.bytes, r.at
 		}
-		if in.Resources.CacheBytes = size; size != nil && in.Err == "" {
+
+		in.Resources.CacheBytes = size
+		if size != nil && in.Err == "" {
 			in.CacheProblem = cm.problem(in, *size, at)
 		}
 	}

@@ -206,11 +206,14 @@ func (ck *cacheKeeper) replaceCache(key string, was, is savedCache, keep bool) {
 	if ck.by[key] != was {
 		return
 	}
-	if ck.by[key] = is; !keep {
+
+	ck.by[key] = is
+	if !keep {
 		delete(ck.by, key)
 	} else if is.Server == was.Server {
 		return
 	}
+
 	if err := ck.save(); err != nil {
 		ck.log.Warn("cannot save the cache state; the agent checks this cache again after a restart", "component", "agent", "err", err)
 	}

@@ -244,7 +244,9 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 		if want.Sized {
 			limit = 0 // skip the cache check, because the cache shrinks too
 		}
-		if full, err = ft.servers.checkServer(ctx, in, s, limit, want.AcceptUnknownCache); err != nil {
+
+		full, err = ft.servers.checkServer(ctx, in, s, limit, want.AcceptUnknownCache)
+		if err != nil {
 			return nil, fmt.Errorf("prepare to shrink %q: %w", in.ID, err)
 		}
 	}
@@ -430,7 +432,8 @@ func (ft *fitter) sizeCache(ctx context.Context, f *fitAttempt, in *state.Instan
 	f.update(func(n *Fitting) { n.Step = fmt.Sprintf("resizing the server's cache to %dMi", f.want.CacheBytes>>20) })
 	var c servercache.Cache
 	if f.want.KeepKeys { // the data may have grown since the dry run
-		if c, err = servercache.Read(server, in.Engine); err == nil {
+		c, err = servercache.Read(server, in.Engine)
+		if err == nil {
 			err = f.want.checkEviction(in.Engine, c)
 		}
 	}

@@ -201,9 +201,12 @@ func TestReclaimFallsBackToATemporaryLimit(t *testing.T) {
 				c.write()
 			}
 			err := fakecgroup.Write(fd, file, value)
-			if writes++; writes == dies {
+
+			writes++
+			if writes == dies {
 				runtime.Goexit()
 			}
+
 			return err
 		}
 		a := f.agent(t)

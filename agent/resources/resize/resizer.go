@@ -72,7 +72,8 @@ func (rz *resizer) Resize(ctx context.Context, ref string, want cgroup.Size, o O
 	}
 	var full string
 	if snap, in, err := rz.snapshots.Target(ref, o.PodUID); err == nil && !o.Force && restrictsMemory(snap, want) {
-		if full, err = rz.servers.checkServerNow(ctx, &in.Instance, *want.MemoryBytes, o); err != nil {
+		full, err = rz.servers.checkServerNow(ctx, &in.Instance, *want.MemoryBytes, o)
+		if err != nil {
 			return nil, fmt.Errorf("resize %q: %w", in.ID, err)
 		}
 	}

@@ -48,9 +48,12 @@ func (si *serverInspector) statFor(in *state.Instance, g *cgroup.Group, limit in
 	if err != nil || !shrinks(limit, s.MemoryLimitBytes) || !ownsParent(in) {
 		return s, err
 	}
-	if s.InheritedBytes, err = g.InheritedMemory(); err != nil {
+
+	s.InheritedBytes, err = g.InheritedMemory()
+	if err != nil {
 		return s, err
 	}
+
 	if _, faulted := si.faults.ActiveOn(in.ID); !faulted { // a fault can lower it for a while
 		s.MemoryHighBytes, err = g.MemoryHigh()
 	}

@@ -44,7 +44,8 @@ type oomKill struct {
 }
 
 func (k *oomKill) add(s *Sample) {
-	if k.age += s.Length; s.KilledAt > 0 || k.age > killRemembered {
+	k.age += s.Length
+	if s.KilledAt > 0 || k.age > killRemembered {
 		*k = oomKill{limit: s.KilledAt}
 	}
 }
@@ -130,9 +131,12 @@ func (h *memoryHistory) decide(c Config, s *Sample) state.Demand {
 		h.shortage.reads, h.shortage.cache = reads{}, state.Demand{}
 		return d
 	}
-	if h.shortage.reads.add(s); h.shortage.reads.length >= readPeriod {
+
+	h.shortage.reads.add(s)
+	if h.shortage.reads.length >= readPeriod {
 		h.evaluateReads(c, s)
 	}
+
 	smaller := roundUp(Smaller(h.limit), memoryUnit)
 	switch {
 	case h.trial.periods >= trialPeriods && h.kill.limit == 0:
@@ -191,7 +195,9 @@ func (h *memoryHistory) evaluateReads(c Config, s *Sample) {
 	each := float64(r.bytes) / float64(r.statements)
 	if t := &h.trial; t.before > 0 {
 		t.after += each / trialPeriods
-		if t.periods++; t.periods < trialPeriods || t.after > helpfulRatio*t.before {
+
+		t.periods++
+		if t.periods < trialPeriods || t.after > helpfulRatio*t.before {
 			return
 		}
 	}

@@ -118,9 +118,11 @@ func TestABusyNodeDoesNotCountAsLowUsage(t *testing.T) {
 			in.CPUUsed = 200
 			shrink := false
 			for second := range 3600 {
-				if in.Waits = calm; second%tt.every == 0 {
+				in.Waits = calm
+				if second%tt.every == 0 {
 					in.Waits = tt.waits
 				}
+
 				shrink = in.run(time.Second).CPU.Wanted > 0 || shrink
 			}
 			require.Equal(t, tt.shrink, shrink)
@@ -201,9 +203,11 @@ func TestALimitThatThrottledBurstsIsAvoidedUntilTheLoadFalls(t *testing.T) {
 func TestPeriodicBurstsKeepTheLimit(t *testing.T) {
 	in := newInstance()
 	for second := range 3600 {
-		if in.CPUUsed, in.CPUThrottled = 0, 0; second%5 < 2 {
+		in.CPUUsed, in.CPUThrottled = 0, 0
+		if second%5 < 2 {
 			in.CPUUsed, in.CPUThrottled = 300, 600
 		}
+
 		requireDemand(t, in.run(time.Second).CPU, state.DemandSteady, 0)
 	}
 }
@@ -293,9 +297,11 @@ func TestADecreaseRespectsTheWorkingSetAndAnEmptyCache(t *testing.T) {
 func TestOneLargeScanCausesNoGrowth(t *testing.T) {
 	in := working()
 	for second := range 180 {
-		if in.Finished = (state.TimeSplit{CPU: time.Second, DiskReadBytes: 8192}); second == 90 {
+		in.Finished = (state.TimeSplit{CPU: time.Second, DiskReadBytes: 8192})
+		if second == 90 {
 			in.Finished.Disk, in.Finished.DiskReadBytes = 80*time.Second, 4096*mi
 		}
+
 		require.Zero(t, in.run(time.Second).Memory.Wanted)
 	}
 }

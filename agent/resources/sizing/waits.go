@@ -67,9 +67,12 @@ func (u *usualLoad) add(s *Sample) (pileUp bool) {
 	if s.throttled() {
 		waiting -= s.Waits.ForCPU
 	}
-	if pileUp = waiting >= u.waiting+pileUpSessions && u.rate >= minRate && s.rate() < u.rate/2; pileUp {
+
+	pileUp = waiting >= u.waiting+pileUpSessions && u.rate >= minRate && s.rate() < u.rate/2
+	if pileUp {
 		over = pileUpUsualOver
 	}
+
 	weight := min(1, float64(s.Length)/float64(over))
 	u.waiting += weight * (waiting - u.waiting)
 	u.rate += weight * (s.rate() - u.rate)

@@ -55,7 +55,9 @@ func (l *KeyedMutex) unlock(id string, one *keyedLock) {
 func (l *KeyedMutex) leave(id string, one *keyedLock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if one.users--; one.users == 0 {
+
+	one.users--
+	if one.users == 0 {
 		delete(l.by, id)
 	}
 }

@@ -228,9 +228,12 @@ func (c *compiler) row(from subset) (row [Width]uint16, err error) {
 			}
 			begins = begins || b
 		}
-		if row[class], err = c.number(next); err != nil {
+
+		row[class], err = c.number(next)
+		if err != nil {
 			return row, err
 		}
+
 		if begins {
 			row[class] |= Begins
 		}
@@ -337,7 +340,9 @@ func (a *Automaton) walk(segment []byte) (at int, state uint16) {
 		if next&Begins != 0 {
 			at = i + 1
 		}
-		if state = next &^ Begins; state <= Matched {
+
+		state = next &^ Begins
+		if state <= Matched {
 			break
 		}
 	}

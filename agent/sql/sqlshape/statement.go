@@ -77,7 +77,8 @@ func Parse(d sqltext.Dialect, text string) (*Statement, error) {
 	case first.Is("merge"), with.hasWrite():
 		s.Query = t
 	case first.Is("select", "("), len(rest.List) == 0 && verb > 0:
-		if s.Query = t; t.Contains("into") {
+		s.Query = t
+		if t.Contains("into") {
 			return nil, errInto
 		}
 	case first.Is("update"):

@@ -228,9 +228,12 @@ func (s *Structure) readAfter(t Tokens, i int, in *scope) {
 // table reads a table with its alias.
 func (t Tokens) table(i int) (table Table, ok bool) {
 	var end int
-	if table.Schema, table.Name, end = t.qualified(i); end == i {
+
+	table.Schema, table.Name, end = t.qualified(i)
+	if end == i {
 		return table, false
 	}
+
 	table.Alias, end = table.Name, t.skip(end, "as")
 	if alias, ok := t.name(end); ok && !t.At(end).Is(notAlias...) {
 		table.Alias = alias
@@ -290,9 +293,12 @@ func (t Tokens) predicate(i int) (p Predicate, ok bool) {
 		c, end := t.column(i + 2)
 		return Predicate{Column: c, Sign: i + 1, Values: []int{i}}, t.At(i+1).Is("=") && end > i+2 && t.endsOperand(end)
 	}
-	if p.Column, p.Sign = t.column(i); p.Sign == i {
+
+	p.Column, p.Sign = t.column(i)
+	if p.Sign == i {
 		return p, false
 	}
+
 	sign, right := t.At(p.Sign), p.Sign+1
 	p.Values = t.values(right)
 	other, end := t.column(right)
@@ -336,7 +342,8 @@ func (t Tokens) limitedOrder(i, block int) (keys []SortKey) {
 		}
 		c.block = block
 		keys = append(keys, SortKey{c, t.At(end).Is("desc")})
-		switch i = t.skip(end, "asc", "desc"); {
+		i = t.skip(end, "asc", "desc")
+		switch {
 		case t.At(i).Is("limit", "offset", "fetch"):
 			return keys
 		case !t.At(i).Is(","):

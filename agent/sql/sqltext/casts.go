@@ -18,9 +18,12 @@ func (l *lexer) skipValues(i int) int {
 	p, end := l.lookahead(), i
 	for j := l.listAt; ; j++ {
 		var ok bool
-		if j, ok = p.value(j); !ok || p.blind || p.malformed || p.code != l.code || p.doubt != l.doubt {
+
+		j, ok = p.value(j)
+		if !ok || p.blind || p.malformed || p.code != l.code || p.doubt != l.doubt {
 			return end
 		}
+
 		end, l.unclosed, l.highEscape = max(end, j), p.unclosed, l.highEscape || p.highEscape
 		if j == len(l.text) || l.text[j] != ',' {
 			return end
@@ -64,7 +67,9 @@ func (l *lexer) value(i int) (int, bool) {
 			l.prev = none
 			e = l.token(i)
 			var ok bool
-			if part, ok = part.after(l.prev, l.text[i:e], depth); l.stop || !ok && e < len(l.text) {
+
+			part, ok = part.after(l.prev, l.text[i:e], depth)
+			if l.stop || !ok && e < len(l.text) {
 				return i, false
 			}
 		}

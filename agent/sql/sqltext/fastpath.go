@@ -53,9 +53,12 @@ func (l *lexer) plain(i int) int {
 		}
 		if n == 8 || i+8 > len(text) || l.pend != nothing {
 			e := 0
-			if h, e = l.plainWord(h, i, i+n); e == 0 {
+
+			h, e = l.plainWord(h, i, i+n)
+			if e == 0 {
 				break
 			}
+
 			i = e
 			continue
 		}
@@ -128,7 +131,8 @@ func (l *lexer) plainWord(h uint64, i, e int) (uint64, int) {
 	}
 	w, n := fold(load(l.text, i)), e-i
 	if n < 8 {
-		if w &= firstBytes[n]; w == reserved[w&15] {
+		w &= firstBytes[n]
+		if w == reserved[w&15] {
 			return h, 0
 		}
 	}

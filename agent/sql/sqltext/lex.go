@@ -115,7 +115,8 @@ func (l *lexer) sql() {
 			continue
 		}
 		if !l.special && !l.code && l.eEnd < 0 {
-			if i = l.plain(i); i == len(l.text) {
+			i = l.plain(i)
+			if i == len(l.text) {
 				break
 			}
 		}

@@ -36,10 +36,13 @@ func (l *lexer) expected(i int) int {
 	case classes[c] == cWord:
 		e := wordEnd(l.text, i)
 		var folds bool
-		if l.expect, folds = l.afterWord(i, e); folds {
+
+		l.expect, folds = l.afterWord(i, e)
+		if folds {
 			l.literal()
 			return e
 		}
+
 		if l.expect == noName {
 			return i
 		}
@@ -167,7 +170,8 @@ func (l *lexer) gapEnd(i int) int {
 	for i < len(l.text) {
 		e := i + 1
 		if classes[l.text[i]] != cSpace {
-			if e = p.comment(i); e == i {
+			e = p.comment(i)
+			if e == i {
 				break
 			}
 		}

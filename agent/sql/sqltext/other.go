@@ -230,10 +230,12 @@ func (l *lexer) block(i int) int {
 		}
 		switch {
 		case rest[j] == '*' && rest[j+1] == '/':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				l.hidesBacktick(i, i+2+j)
 				return i + 2 + j + 2
 			}
+
 			j++
 		case rest[j] == '/' && rest[j+1] == '*' && l.pg:
 			depth++

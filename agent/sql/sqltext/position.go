@@ -62,7 +62,8 @@ func (l *lexer) mustBeName(i, e int) bool {
 // step consumes one token, comment or space.
 func (p *position) step(l *lexer) {
 	i, c := p.at, l.text[p.at]
-	switch p.at = l.comment(i); {
+	p.at = l.comment(i)
+	switch {
 	case p.at > i:
 	case classes[c] == cWord || classes[c] == cDigit:
 		p.at = wordEnd(l.text, i)
@@ -129,9 +130,11 @@ func (p *position) sign(c byte) {
 	case cClose:
 		p.depth = max(0, p.depth-1)
 	case cOpen:
-		if p.lost = p.depth+1 == len(p.sections); p.lost {
+		p.lost = p.depth+1 == len(p.sections)
+		if p.lost {
 			return
 		}
+
 		p.depth++
 		p.sections[p.depth] = inOther
 	}

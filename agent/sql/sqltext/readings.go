@@ -105,9 +105,12 @@ func agree(d Dialect, all []reading) (chosen reading, key uint64, ok bool) {
 		}
 		// In binary data, the server may find different character boundaries than mask does.
 		binary := l.highEscape && !r.masked && all[len(all)-1].masked && !utf8.Valid(r.text)
-		if survivors++; l.ambiguous || binary || survivors > 1 && finish(l.h) != key {
+
+		survivors++
+		if l.ambiguous || binary || survivors > 1 && finish(l.h) != key {
 			return chosen, 0, false
 		}
+
 		key = finish(l.h)
 		if !ok && !r.masked && !l.unclosed {
 			chosen, ok = r, true

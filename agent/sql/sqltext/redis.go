@@ -96,7 +96,8 @@ func (l *lexer) redis() {
 		n = 1 // one digest for any number of keys
 	}
 	if redisContainers[string(name)] {
-		if name = lower(b[:0], sub[:min(len(sub), len(b))]); redisSubs[string(name)] {
+		name = lower(b[:0], sub[:min(len(sub), len(b))])
+		if redisSubs[string(name)] {
 			l.redisWord(name)
 			n--
 		}
@@ -241,7 +242,8 @@ func redisInline(line []byte) (w inline) {
 		if k < 0 {
 			k = len(line)
 		}
-		switch w.n++; w.n {
+		w.n++
+		switch w.n {
 		case 1:
 			w.first = line[:k]
 		case 2:

@@ -30,7 +30,8 @@ func (s *scanner) next() scanned {
 	text := s.lexer.text
 	for s.at < len(text) {
 		i, c := s.at, text[s.at]
-		switch s.at = max(i+1, s.lexer.comment(i)); {
+		s.at = max(i+1, s.lexer.comment(i))
+		switch {
 		case classes[c] == cSpace || s.at > i+1:
 			s.uncertain = s.uncertain || s.lexer.code || s.lexer.blind
 		case isWord(c):

@@ -41,9 +41,12 @@ func (w *classifier) word(b []byte, before kind) {
 		b = b[:len(buf)]
 	}
 	s := string(lower(buf[:0], b))
-	if w.n++; w.n == 1 || w.inner() || w.wrapped(s) {
+
+	w.n++
+	if w.n == 1 || w.inner() || w.wrapped(s) {
 		w.n, w.first = 1, s
 	}
+
 	selectsRole := s == "role" && (w.first == "set" || w.first == "reset") &&
 		(w.n == 2 || w.n == 3 && (w.last == "local" || w.last == "session"))
 	w.recordPrivilege(s)

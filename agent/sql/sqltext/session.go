@@ -106,9 +106,11 @@ func (s *scanner) statement() []Step {
 	case first.is("prepare") && !(pg && s.accept("transaction")):
 		return []Step{s.prepare()}
 	case first.is("deallocate"):
-		if s.accept("prepare"); s.accept("all") {
+		s.accept("prepare")
+		if s.accept("all") {
 			return defaults(Deallocate)
 		}
+
 		return []Step{{Action: Deallocate, Name: s.statementName()}}
 	case first.is("execute") && !s.accept("immediate"):
 		return []Step{{Action: Execute, Name: s.statementName()}}
@@ -117,9 +119,11 @@ func (s *scanner) statement() []Step {
 	case first.is("commit", "end") && pg:
 		return []Step{{Action: Commit}}
 	case first.is("rollback", "abort") && pg:
-		if s.accept("work", "transaction"); s.accept("to") {
+		s.accept("work", "transaction")
+		if s.accept("to") {
 			return []Step{{Action: RollbackToSavepoint}}
 		}
+
 		return []Step{{Action: Rollback}}
 	}
 	return []Step{{Action: Run}}

@@ -140,14 +140,16 @@ func clausesOf(text []byte) []clause {
 				derived++
 			}
 		case text[i] == ')':
-			if depth--; depth < q.depth && len(queries) > 1 {
+			depth--
+			if depth < q.depth && len(queries) > 1 {
 				queries = queries[:len(queries)-1]
 			}
 		case depth != q.depth || next <= q.stage || i > 0 && text[i-1] != ' ' && text[i-1] != '(':
 		case next == inFrom && string(last) == "distinct": // IS DISTINCT FROM
 		case next == inRest && q.stage < inFrom: // WITHIN GROUP
 		default:
-			if q.stage = next; i > queries[0].depth {
+			q.stage = next
+			if i > queries[0].depth {
 				split(i, next != inColumns && next != inRest)
 			}
 		}

@@ -12,9 +12,12 @@ func (l *lexer) skipRow(i int) int {
 			j++
 		case cClose:
 			j++
-			if depth--; depth > 0 {
+
+			depth--
+			if depth > 0 {
 				continue
 			}
+
 			next := nextRow(text, j)
 			if next == 0 || l.stop {
 				return j

@@ -40,7 +40,8 @@ func FoldTables(normalized []byte) (string, bool) {
 func tokenize(normalized []byte) (tokens []string, starts []int) {
 	text := string(normalized)
 	for i, e := 0, 0; i < len(text); i = e {
-		if e = tokenEnd(normalized, i); text[i] != ' ' {
+		e = tokenEnd(normalized, i)
+		if text[i] != ' ' {
 			tokens, starts = append(tokens, text[i:e]), append(starts, i)
 		}
 	}

@@ -32,7 +32,8 @@ var synonyms = map[string]string{
 func Skeleton(normalized string) string {
 	var b strings.Builder
 	for _, token := range skeletonToken.FindAllString(strings.ToLower(normalized), -1) {
-		if token = strings.TrimPrefix(token, "sql_tsi_"); token != "null" {
+		token = strings.TrimPrefix(token, "sql_tsi_")
+		if token != "null" {
 			b.WriteString(" " + cmp.Or(synonyms[token], token) + " ")
 		}
 	}

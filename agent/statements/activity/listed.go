@@ -42,9 +42,12 @@ func sessionsOf(answer *locktree.Graph, s *Sample) (all []Session) {
 			continue
 		}
 		x := Session{Session: n.Session}
-		if x.State = cmp.Or(x.State, state.SessionUnknown); s.NoText {
+
+		x.State = cmp.Or(x.State, state.SessionUnknown)
+		if s.NoText {
 			x.Text = ""
 		}
+
 		if n.Blocked && (n.Age >= WaitingAfter || n.WaitHidden) {
 			x.Class = state.WaitAsleep
 		}

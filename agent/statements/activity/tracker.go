@@ -121,7 +121,9 @@ func (t *Tracker) blockers(s *Sample, server Server) (b *state.Blocking, notes [
 		wanted := t.sleep.unusual(s.Time, sleep) || suspected || s.Time.Sub(t.lastUnread) < unreadGap
 		answer, reason = server.Waits(s.Instance.ID, wanted)
 	}
-	if t.load.answer = answer; answer != nil {
+
+	t.load.answer = answer
+	if answer != nil {
 		if room := MaxListed - len(s.Sessions); room > 0 && s.ListSilent != nil {
 			s.Sessions = append(s.Sessions, s.ListSilent(room)...)
 		}
@@ -142,6 +144,7 @@ func (t *Tracker) blockers(s *Sample, server Server) (b *state.Blocking, notes [
 		}
 		notes = []string{limit + cmp.Or(reason, "the server is not queried")}
 	}
+
 	if b == nil && len(notes) > 0 {
 		b = guess(s.Time, s.Instance.Engine, s.Sessions).Blocking()
 	}

@@ -173,7 +173,9 @@ func (t *Table) add(x *Text, s textInfo, k *Kept) bool {
 	s.detail = in.noteDetail(x, s.detail)
 	if !ok {
 		again := t.recent.markSeen(in.serial, s.key)
-		if e, ok = t.admit(in, s.key, again); !ok {
+
+		e, ok = t.admit(in, s.key, again)
+		if !ok {
 			t.overflow(in, x, s, *k, again)
 			return true
 		}
@@ -291,11 +293,14 @@ func (t *Table) lookUp(in *instance, number uint32, hash uint64) (Kept, bool) {
 	if e == nil {
 		k, _, found := t.findDisplaced(in.serial, hash)
 		if s, ok := t.cachedText(in, hash); ok && !found {
-			if k, found = t.overflowed.find(in.serial, s.key); !found {
+			k, found = t.overflowed.find(in.serial, s.key)
+			if !found {
 				k, found = Kept{Key: s.key, Text: s.text, cover: s.cover, Privileges: s.privileges, Holds: s.holds}, true
 			}
 		}
-		if e = in.byKey[k.Key]; e == nil || !found {
+
+		e = in.byKey[k.Key]
+		if e == nil || !found {
 			return k, found
 		}
 	}
@@ -443,9 +448,11 @@ func (t *Table) count(in *instance, s Statement, evidence Evidence) (k Kept, fix
 // findDisplaced finds a text whose digest was evicted or not admitted because the table was full. waits is
 // true if the kernel counts the text as "other" until the table has capacity.
 func (t *Table) findDisplaced(serial uint32, hash uint64) (k Kept, waits, found bool) {
-	if k, waits = t.waiting.find(serial, hash); waits {
+	k, waits = t.waiting.find(serial, hash)
+	if waits {
 		return k, true, true
 	}
+
 	k, found = t.evicted.find(serial, hash)
 	return k, false, found
 }

@@ -80,7 +80,8 @@ func (t *Table) expandScripts(in *instance) {
 func (t *Table) countsOf(in *instance, k Kept) *counts {
 	e, ok := in.byKey[k.Key]
 	if !ok {
-		if e, ok = t.revive(in, k); !ok {
+		e, ok = t.revive(in, k)
+		if !ok {
 			return &in.other
 		}
 	}

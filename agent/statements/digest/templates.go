@@ -60,9 +60,12 @@ func (t *Table) Templates(id string, finished []Transactions) (all []state.Templ
 	for _, r := range l.ranked {
 		all = append(all, r.Template)
 	}
-	if l.other.ID = state.DigestOther; l.other.Calls > 0 {
+
+	l.other.ID = state.DigestOther
+	if l.other.Calls > 0 {
 		all = append(all, l.other)
 	}
+
 	return all
 }
 

@@ -30,7 +30,8 @@ func (mo *Monitor) watchAccess(instances []state.Instance) {
 func (mo *Monitor) reportAccess(in *state.InstanceStatus) {
 	const unseen = "DROP, TRUNCATE and privilege changes are not detected "
 	s := in.Sessions
-	switch s.Access, s.AccessTotals = mo.records.access.Take(in.ID); {
+	s.Access, s.AccessTotals = mo.records.access.Take(in.ID)
+	switch {
 	case s.AccessTotals == nil:
 	case mo.policyOf(&in.Instance).DigestsOff:
 		s.Notes = append(s.Notes, unseen+"while statements.digests is off")
@@ -48,7 +49,9 @@ type accessChecker interface {
 
 func (re *Records) checkLogin(s *probe.Session) {
 	who := re.identity(s.ID, s.Connection, s.Client)
-	if re.access.Login(s.ID, who, s.At); re.OnLogin != nil {
+
+	re.access.Login(s.ID, who, s.At)
+	if re.OnLogin != nil {
 		re.OnLogin(s.ID, who, s.At)
 	}
 }

@@ -116,9 +116,12 @@ func (h *handover) encode(most int) ([]byte, error) {
 			all[i].Text = ""
 		}
 	}
-	if b, err = json.Marshal(h); err != nil || len(b) <= most {
+
+	b, err = json.Marshal(h)
+	if err != nil || len(b) <= most {
 		return b, err
 	}
+
 	h.Sessions = nil
 	return json.Marshal(h)
 }

@@ -20,9 +20,12 @@ func (mo *Monitor) ReportListedSessions(next *state.Snapshot) {
 		if own == nil {
 			own = &instanceSessions{}
 		}
-		if kept[in.ID] = own; in.Statements != nil {
+
+		kept[in.ID] = own
+		if in.Statements != nil {
 			continue
 		}
+
 		p := mo.policyOf(&in.Instance)
 		sample := activity.Sample{Time: time.Now(), Instance: &in.Instance, NoText: p.NoText || p.DigestsOff}
 		in.Sessions = own.UpdateFromServer(sample, mo.activity.server)

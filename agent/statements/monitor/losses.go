@@ -54,7 +54,9 @@ func (mo *Monitor) recordLosses(instances []state.InstanceStatus, now time.Time)
 		}
 		kept[in.ID] = t
 	}
-	if mo.losses = kept; len(sessions) > 0 {
+
+	mo.losses = kept
+	if len(sessions) > 0 {
 		mo.records.recorder.SessionsLostOf(func(id string) bool { return sessions[id] })
 	}
 }

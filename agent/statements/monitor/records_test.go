@@ -142,7 +142,8 @@ func TestReadingEventsGoesOnAfterItFailed(t *testing.T) {
 			defer close(done)
 			h.keepReading(ctx, func(ctx context.Context) error {
 				begins <- time.Now()
-				switch n++; n {
+				n++
+				switch n {
 				case 1:
 					return errors.New("ring is closed")
 				case 2:

@@ -167,10 +167,13 @@ func (b *ruleBook) match(r *probe.Record, known digest.Known, who func() (s stat
 			continue
 		}
 		calls := uint64(max(1, r.Calls))
-		if m.rules = append(m.rules, rule.Name); !rule.Alert || !certain {
+
+		m.rules = append(m.rules, rule.Name)
+		if !rule.Alert || !certain {
 			x.matches[i].Quiet += calls
 			continue
 		}
+
 		s.Digest, s.Text, s.Client = known.Digest, known.Text, activity.HostOf(s.Client)
 		if r.Error {
 			s.State = "failed"

@@ -94,12 +94,15 @@ func (k *keeping) run(connection int, operation, text string) string {
 	}
 	m, mapped := k.mapped[k.hashes[text]]
 	marked := m.holds&digest.HoldsRuleTable != 0
-	if k.kept = nil; !mapped || marked {
+
+	k.kept = nil
+	if !mapped || marked {
 		k.Record(&probe.Record{
 			ID: "a", Hash: k.hashes[text], Digest: m.number, Uncounted: !mapped, Audited: marked, Operation: operation,
 			Connection: uint64(connection), Client: testClient(connection),
 		})
 	}
+
 	if len(k.kept) == 0 {
 		return ""
 	}

@@ -29,7 +29,9 @@ func (mo *Monitor) watchSamples(servers []digest.Server) {
 	var ids []string
 	for i := range servers {
 		s := &servers[i]
-		if s.Samples = mo.Planned != nil && mo.Planned(s.ID) && !s.NoText && !s.Off; s.Samples {
+
+		s.Samples = mo.Planned != nil && mo.Planned(s.ID) && !s.NoText && !s.Off
+		if s.Samples {
 			ids = append(ids, s.ID)
 		}
 	}

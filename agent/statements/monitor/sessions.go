@@ -186,7 +186,8 @@ func (mo *Monitor) recordLongTransactions(own *instanceSessions, s activity.Samp
 	recorded := map[uint64]uint64{}
 	for i, x := range s.Sessions {
 		if a := connections[i]; s.Policy.LongTransaction > 0 && a.TransactionAge >= s.Policy.LongTransaction {
-			if recorded[a.Connection] = a.Transaction; own.recorded[a.Connection] != a.Transaction {
+			recorded[a.Connection] = a.Transaction
+			if own.recorded[a.Connection] != a.Transaction {
 				mo.records.recorder.LongTransaction(s.Instance.ID, a.Connection, a.Client, x.Session)
 			}
 		}

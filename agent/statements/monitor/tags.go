@@ -106,14 +106,18 @@ func (t *tagTable) watch(
 		}
 		x.forms, next[in.ID] = formsOf(policyOf(in)), x
 		for _, f := range x.forms {
-			if wanted = true; !slices.Contains(forms, f) && !now.Before(t.paused[f]) {
+			wanted = true
+			if !slices.Contains(forms, f) && !now.Before(t.paused[f]) {
 				forms = append(forms, f)
 			}
 		}
 	}
-	if t.instances = next; !wanted {
+
+	t.instances = next
+	if !wanted {
 		t.instances, t.paused = nil, nil
 	}
+
 	return forms
 }
 
@@ -209,15 +213,18 @@ func (t *tagTable) of(id string, hash uint64, now time.Time) state.Tags {
 	}
 	tags := x.young[hash]
 	if tags == nil {
-		if tags = x.old[hash]; tags == nil {
+		tags = x.old[hash]
+		if tags == nil {
 			return ""
 		}
+
 		x.remember(hash, tags)
 	}
 	values := map[string]string{}
 	for _, handle := range *tags {
 		if found := handle.Value(); found.Name != "" && slices.Contains(x.forms, found.Form) {
-			if values[found.Name] = found.Value; found.Value != state.LoadOther && !x.valuesOf(found).admit(found.Value, now) {
+			values[found.Name] = found.Value
+			if found.Value != state.LoadOther && !x.valuesOf(found).admit(found.Value, now) {
 				values[found.Name] = state.LoadOther
 			}
 		}

@@ -84,9 +84,12 @@ func TestAuditGaps(t *testing.T) {
 				if k.state != "" {
 					in.Statements.TLSText = &state.TLSText{State: k.state}
 				}
-				if mo.defaults.Audit = state.AuditDDL; k.noAudit {
+
+				mo.defaults.Audit = state.AuditDDL
+				if k.noAudit {
 					mo.defaults.Audit = 0
 				}
+
 				mo.recordGaps(in, k.pauses, at(k.second))
 			}
 			var got []string

@@ -27,7 +27,9 @@ func (b *backlog) add(id string) {
 
 func (b *backlog) remove(id string) {
 	b.total--
-	if b.of[id]--; b.of[id] == 0 {
+
+	b.of[id]--
+	if b.of[id] == 0 {
 		delete(b.of, id)
 	}
 }

@@ -69,7 +69,9 @@ type replayBuffer struct {
 // next advances the sequence number. It clears the buffer if no subscriber is connected or expected.
 func (p *replayBuffer) next(followed bool, now time.Time) {
 	p.at.Number++
-	if p.wanted = followed || now.Before(p.until); !p.wanted {
+
+	p.wanted = followed || now.Before(p.until)
+	if !p.wanted {
 		p.histories, p.size, p.gone = nil, 0, p.at.Number
 	}
 }

@@ -54,7 +54,8 @@ func (s *Store) Watch(ids []string) {
 	defer s.mu.Unlock()
 	next := map[string]*samples{}
 	for _, id := range ids {
-		if next[id] = s.instances[id]; next[id] == nil {
+		next[id] = s.instances[id]
+		if next[id] == nil {
 			next[id] = &samples{byDigest: map[string]Sample{}}
 		}
 	}
@@ -128,7 +129,8 @@ func (s *Store) Get(id, digest string, now time.Time) (x Sample) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if all := s.instances[id]; all != nil {
-		if x = all.byDigest[digest]; !x.Time.IsZero() {
+		x = all.byDigest[digest]
+		if !x.Time.IsZero() {
 			x.used = now
 			all.byDigest[digest] = x
 		}

@@ -81,7 +81,8 @@ func (s *serverState) apply(x step) {
 	case a == sqltext.Prepare && !x.Unknown && x.statement != 0:
 		put(s.prepared, x.Name, x.statement)
 	case a == sqltext.Prepare || a == sqltext.Deallocate:
-		if delete(s.prepared, x.Name); x.Name == "" {
+		delete(s.prepared, x.Name)
+		if x.Name == "" {
 			clear(s.prepared)
 		}
 	case x.Unknown:

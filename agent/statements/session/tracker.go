@@ -90,7 +90,8 @@ func (t *Tracker) Text(x *probe.Text) (decoded []byte, affects bool) {
 		d |= sqltext.Complete
 	}
 	if slices.ContainsFunc(sql, func(b byte) bool { return b >= utf8.RuneSelf }) {
-		if decoded = decode(t.records.Settings(x.ID, x.Connection, x.Client).Encoding, sql, x.Truncated); decoded != nil {
+		decoded = decode(t.records.Settings(x.ID, x.Connection, x.Client).Encoding, sql, x.Truncated)
+		if decoded != nil {
 			sql = decoded
 		}
 	}
@@ -175,9 +176,12 @@ func (t *Tracker) session(k key, client netip.AddrPort) *session {
 
 func (t *Tracker) setSize(s *session, size int) {
 	t.size += size - s.size
-	if t.sizes[s.id] += size - s.size; t.sizes[s.id] == 0 {
+
+	t.sizes[s.id] += size - s.size
+	if t.sizes[s.id] == 0 {
 		delete(t.sizes, s.id)
 	}
+
 	s.size = size
 }
 

@@ -43,7 +43,9 @@ func (c *catalog) get(dir string) trend.Identity {
 func (c *catalog) set(dir string, x trend.Identity) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.byDir[dir] = x; x.Key == "" {
+
+	c.byDir[dir] = x
+	if x.Key == "" {
 		delete(c.byDir, dir)
 	}
 }

@@ -41,7 +41,8 @@ func TestAKillInMidWriteKeepsWhatWasStored(t *testing.T) {
 		require.NoError(t, cmd.Start())
 		minutes := 0
 		for lines, killAfter := bufio.NewScanner(out), 1+random.IntN(3); lines.Scan() && lines.Text() == ""; {
-			if minutes++; minutes == killAfter {
+			minutes++
+			if minutes == killAfter {
 				time.Sleep(time.Duration(random.IntN(5000)) * time.Microsecond)
 				require.NoError(t, cmd.Process.Kill())
 			}

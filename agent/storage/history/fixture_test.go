@@ -65,10 +65,13 @@ func (n *node) block(length time.Duration, application string, waiting int) {
 		in, calls := n.in, uint64(10*n.seconds)
 		in.Operations = []state.Operation{{Name: "select", Count: calls}}
 		in.Statements = &state.Statements{Digests: []state.Digest{{ID: "d", Text: digestText, Duration: state.Distribution{Count: calls}}}}
-		if in.Sessions = (&state.Sessions{NoText: n.noText}); waiting > 0 {
+
+		in.Sessions = (&state.Sessions{NoText: n.noText})
+		if waiting > 0 {
 			root := state.ChainLink{Session: state.Session{Application: application, Client: application, Text: lockText}, EndCommand: "KILL 7"}
 			in.Sessions.Blocking = &state.Blocking{Time: n.now, Waiting: waiting, Longest: n.now.Sub(since), Chain: []state.ChainLink{root}}
 		}
+
 		snap := &state.Snapshot{Time: n.now, Instances: []state.InstanceStatus{in}}
 		n.cfg.Book.Add(snap)
 		n.monitor.Update(n.t.Context(), snap)

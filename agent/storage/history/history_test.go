@@ -88,9 +88,12 @@ func TestHistoryFollowsThePodsName(t *testing.T) {
 	n := newNode(t, t.TempDir())
 	for i, id := range []string{"/kubepods/a", key, "/kubepods/b"} {
 		n.in.ID, n.in.MainPID = id, 1+i/2
-		if n.in.Source = "kubernetes"; id != key {
+
+		n.in.Source = "kubernetes"
+		if id != key {
 			n.in.Source, n.in.Cgroup.Path = "standalone", id
 		}
+
 		n.run(61 * time.Second)
 	}
 	for range 2 {

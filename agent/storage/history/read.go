@@ -54,10 +54,13 @@ func fromDisk[T any](ctx context.Context, a *Archive, read func() (T, error)) (n
 	go func() {
 		defer func() { <-a.readers }()
 		var err error
-		if result, err = read(); err != nil {
+
+		result, err = read()
+		if err != nil {
 			a.cfg.Log.Warn("cannot read history", "component", "history", "err", err)
 			err = ErrUnreadable
 		}
+
 		done <- err
 	}()
 	select {
@@ -198,7 +201,8 @@ func (a *Archive) storedIncidents(q Query) ([]incidents.Incident, error) {
 	})
 	files, err := listFiles(a.disk.dirOf(q.Key), incidentsFile)
 	for _, f := range files {
-		if found = false; f.end().After(q.From) {
+		found = false
+		if f.end().After(q.From) {
 			if err = cmp.Or(err, a.disk.read(f, visit)); found && !q.NoText {
 				err = cmp.Or(err, a.disk.read(fileAt(f.dir, textsFile, f.start), visit))
 			}

@@ -47,9 +47,11 @@ func (r *retention) freeze(low bool) {
 
 // enforce scans the files if that is due, or if they near the size limit.
 func (r *retention) enforce(now time.Time, mayWrite bool) error {
-	if now = now.Round(0); now.Sub(r.previous).Abs() > clockTrust {
+	now = now.Round(0)
+	if now.Sub(r.previous).Abs() > clockTrust {
 		r.steadySince = now
 	}
+
 	r.previous = now
 	if now.Sub(r.scanned).Abs() < scanInterval && !r.above(highPercent) {
 		return nil

@@ -122,9 +122,12 @@ func (d *stepDecoder) decode(value []byte) (err error) {
 	if decoder == nil {
 		return errors.New("a step has no type definitions")
 	}
-	if d.message, err = decompress(d.message[:0], value[hashLength:]); err != nil {
+
+	d.message, err = decompress(d.message[:0], value[hashLength:])
+	if err != nil {
 		return err
 	}
+
 	for d.buffer.Write(d.message); d.buffer.Len() > 0; {
 		var s trend.Summary
 		if err := decoder.Decode(&s); err != nil {

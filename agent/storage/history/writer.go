@@ -147,7 +147,9 @@ func (w *writer) store(x trend.Identity, now time.Time, flush bool) error {
 	}
 	if flush && w.cfg.Plans != nil {
 		var err error
-		if next.plans, err = b.addPlans(w.cfg.Plans(x.ID), done.plans, x.Last); err != nil {
+
+		next.plans, err = b.addPlans(w.cfg.Plans(x.ID), done.plans, x.Last)
+		if err != nil {
 			return err
 		}
 	}

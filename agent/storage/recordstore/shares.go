@@ -111,7 +111,9 @@ func (s *Store) shrink(low bool) error {
 		var largest string
 		for dir, u := range s.used {
 			own := u.total()
-			if total += own; own > most {
+
+			total += own
+			if own > most {
 				largest, most = dir, own
 			}
 		}
@@ -168,9 +170,12 @@ func (s *Store) release(dir string, n name) (forgotten bool) {
 	if i < 0 {
 		return true
 	}
-	if in.segments[i].numbers = nil; in.segments[i].pendingBytes() > 0 {
+
+	in.segments[i].numbers = nil
+	if in.segments[i].pendingBytes() > 0 {
 		return false
 	}
+
 	in.segments = slices.Delete(in.segments, i, i+1)
 	return true
 }

@@ -59,9 +59,12 @@ func MemoryOf(dir string) (limit, inUse int64, err error) {
 	if !errors.Is(err, os.ErrNotExist) {
 		return 0, 0, err
 	}
-	if limit, err = readBytes(filepath.Join(dir, "memory.limit_in_bytes")); err != nil {
+
+	limit, err = readBytes(filepath.Join(dir, "memory.limit_in_bytes"))
+	if err != nil {
 		return 0, 0, fmt.Errorf("found no memory limit of cgroup v1 or v2: %w", err)
 	}
+
 	kernel, err := readBytes(filepath.Join(dir, "memory.kmem.usage_in_bytes"))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return 0, 0, err

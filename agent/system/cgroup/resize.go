@@ -197,7 +197,9 @@ func planParents(l limit, ancestors []location, from, to int64, parents bool) ([
 			}
 			need += sidecars
 		}
-		if raise, err = l.set(p, have, l.round(p, need)); err != nil {
+
+		raise, err = l.set(p, have, l.round(p, need))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -220,7 +222,9 @@ func (f *FS) setCPU(at location, _, to int64) ([]change.FileChange, error) {
 		if to > maxQuota*1000/now.period {
 			return nil, fmt.Errorf("CPU limit %s is out of range", millicoresText(to))
 		}
-		if quota = to * now.period / 1000; quota < minQuota {
+
+		quota = to * now.period / 1000
+		if quota < minQuota {
 			least := (minQuota*1000 + now.period - 1) / now.period
 			return nil, fmt.Errorf("CPU limit %s is below %s, the kernel's minimum for a period of %d µs",
 				millicoresText(to), millicoresText(least), now.period)

@@ -156,15 +156,22 @@ func (g *Group) stat2(s *Stat) error {
 		return err
 	}
 	s.CPUMillicores = limit.millicores()
-	if s.CPUBurstMillicores, err = g.fs.readBurst(dir, limit); err != nil {
+
+	s.CPUBurstMillicores, err = g.fs.readBurst(dir, limit)
+	if err != nil {
 		return err
 	}
-	if s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(dir); err != nil {
+
+	s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(dir)
+	if err != nil {
 		return err
 	}
-	if s.MemoryUsageBytes, err = readBytes(filepath.Join(dir, "memory.current")); err != nil {
+
+	s.MemoryUsageBytes, err = readBytes(filepath.Join(dir, "memory.current"))
+	if err != nil {
 		return notEnabled(err, "memory")
 	}
+
 	keys, err := readKeys(filepath.Join(dir, "memory.stat"))
 	if err != nil {
 		return err
@@ -206,20 +213,28 @@ func (g *Group) stat1(s *Stat) error {
 		return err
 	}
 	s.CPUThrottled, s.OOMKills = time.Duration(cpu["throttled_time"]), oom["oom_kill"]
-	if s.MemoryUsageBytes, err = readInt(filepath.Join(dir, "memory.usage_in_bytes")); err != nil {
+
+	s.MemoryUsageBytes, err = readInt(filepath.Join(dir, "memory.usage_in_bytes"))
+	if err != nil {
 		return err
 	}
-	if s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(dir); err != nil {
+
+	s.MemoryLimitBytes, err = g.fs.containerMemoryLimit(dir)
+	if err != nil {
 		return err
 	}
+
 	limit, err := g.fs.containerCPULimit(g.locations["cpu"].dir)
 	if err != nil {
 		return err
 	}
 	s.CPUMillicores = limit.millicores()
-	if s.CPUBurstMillicores, err = g.fs.readBurst(g.locations["cpu"].dir, limit); err != nil {
+
+	s.CPUBurstMillicores, err = g.fs.readBurst(g.locations["cpu"].dir, limit)
+	if err != nil {
 		return err
 	}
+
 	keys, err := readKeys(filepath.Join(dir, "memory.stat"))
 	if err != nil {
 		return err
@@ -270,9 +285,12 @@ func (f *FS) effective(dir string) (cpus, mems string, err error) {
 	if f.version == 1 {
 		cpuFile, memFile = "cpuset.effective_cpus", "cpuset.effective_mems"
 	}
-	if cpus, err = readValue(filepath.Join(dir, cpuFile)); err != nil {
+
+	cpus, err = readValue(filepath.Join(dir, cpuFile))
+	if err != nil {
 		return "", "", err
 	}
+
 	mems, err = readValue(filepath.Join(dir, memFile))
 	return cpus, mems, err
 }

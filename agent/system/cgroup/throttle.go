@@ -87,12 +87,17 @@ func (g *Group) OwnLimits() (Own, error) {
 		return Own{}, err
 	}
 	own := Own{}
-	if own.MemoryBytes, err = g.fs.containerMemoryLimit(memory.dir); err != nil {
+
+	own.MemoryBytes, err = g.fs.containerMemoryLimit(memory.dir)
+	if err != nil {
 		return Own{}, err
 	}
-	if own.MemoryHighBytes, err = g.fs.readHigh(memory.dir); err != nil {
+
+	own.MemoryHighBytes, err = g.fs.readHigh(memory.dir)
+	if err != nil {
 		return Own{}, err
 	}
+
 	swaps, err := g.fs.maySwap(memory.dir, own.MemoryBytes)
 	if err != nil {
 		return Own{}, err
@@ -145,7 +150,9 @@ func (g *Group) allCPUs() (int64, error) {
 	}
 	if s.CPUs == "" {
 		var err error
-		if s.CPUs, _, err = g.fs.effective(g.fs.hierarchy("cpuset")); err != nil {
+
+		s.CPUs, _, err = g.fs.effective(g.fs.hierarchy("cpuset"))
+		if err != nil {
 			return 0, fmt.Errorf("read the node's CPUs: %w", err)
 		}
 	}
@@ -174,12 +181,17 @@ func (g *Group) HighControl() (file change.FileChange, limit, used int64, err er
 	if err != nil {
 		return file, 0, 0, err
 	}
-	if limit, err = readBytes(filepath.Join(at.dir, "memory.high")); err != nil {
+
+	limit, err = readBytes(filepath.Join(at.dir, "memory.high"))
+	if err != nil {
 		return file, 0, 0, notEnabled(err, "memory")
 	}
-	if used, err = readBytes(filepath.Join(at.dir, "memory.current")); err != nil {
+
+	used, err = readBytes(filepath.Join(at.dir, "memory.current"))
+	if err != nil {
 		return file, 0, 0, err
 	}
+
 	return at.file("memory.high", ""), limit, used, nil
 }
 
@@ -190,12 +202,17 @@ func (g *Group) ThreadControl() (file change.FileChange, limit, running int64, e
 	if err != nil {
 		return file, 0, 0, err
 	}
-	if limit, err = readBytes(filepath.Join(at.dir, "pids.max")); err != nil {
+
+	limit, err = readBytes(filepath.Join(at.dir, "pids.max"))
+	if err != nil {
 		return file, 0, 0, notEnabled(err, "pids")
 	}
-	if running, err = readInt(filepath.Join(at.dir, "pids.current")); err != nil {
+
+	running, err = readInt(filepath.Join(at.dir, "pids.current"))
+	if err != nil {
 		return file, 0, 0, err
 	}
+
 	return at.file("pids.max", ""), limit, running, nil
 }
 

@@ -161,7 +161,8 @@ func (w *Writers) name(pid int) string {
 		}
 		for line := range strings.Lines(string(b)) {
 			key, value, _ := strings.Cut(line, ":")
-			switch value = strings.TrimSpace(value); key {
+			value = strings.TrimSpace(value)
+			switch key {
 			case "Name":
 				name = value
 			case "PPid":

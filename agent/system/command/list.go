@@ -118,7 +118,9 @@ func (c *Allowed) check() error {
 	c.timeout = DefaultTimeout
 	if c.Timeout != "" {
 		var err error
-		if c.timeout, err = time.ParseDuration(c.Timeout); err != nil || c.timeout < time.Millisecond || c.timeout > MaxTimeout {
+
+		c.timeout, err = time.ParseDuration(c.Timeout)
+		if err != nil || c.timeout < time.Millisecond || c.timeout > MaxTimeout {
 			errs = append(errs, fmt.Errorf("timeout %q must be a duration of at most %v", c.Timeout, MaxTimeout))
 		}
 	}

@@ -25,9 +25,11 @@ func checkRootOwned(path string) error {
 		return fmt.Errorf("%s is not a regular file", path)
 	}
 	for at := real; ; at = filepath.Dir(at) {
-		if info, err = os.Lstat(at); err != nil {
+		info, err = os.Lstat(at)
+		if err != nil {
 			return fmt.Errorf("look at %s: %w", at, err)
 		}
+
 		var st unix.Statfs_t
 		if err := unix.Statfs(at, &st); err != nil {
 			return fmt.Errorf("inspect the file system of %s: %w", at, err)

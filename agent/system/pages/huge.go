@@ -69,12 +69,16 @@ func sampleOffsets(length, unit int64, limit int) (offsets []int64) {
 
 // visit passes the pending pages that exist to use. a is a mapping of the file in the process at dir.
 func (h *hugeFile) visit(dir string, pid int, a area, use func(pageList) error) error {
-	if h.path = a.file(dir); h.allFound() {
+	h.path = a.file(dir)
+	if h.allFound() {
 		return nil
 	}
+
 	if !h.indirect {
 		err := h.visitOwnMapping(use)
-		if h.indirect = errors.Is(err, errNoGuard); !h.indirect {
+
+		h.indirect = errors.Is(err, errNoGuard)
+		if !h.indirect {
 			if !gone(err) {
 				h.pending, h.failed = nil, err != nil // another process would get the same result
 			}

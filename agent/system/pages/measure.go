@@ -173,7 +173,9 @@ func (s *survey) readMappings(ctx context.Context) error {
 				s.addRange(p, a, seen)
 			}
 		}
-		if ranges += len(p.ranges); ranges > maxSampleRanges {
+
+		ranges += len(p.ranges)
+		if ranges > maxSampleRanges {
 			return fmt.Errorf("%d of the instance's processes have more than %d mappings", i+1, maxSampleRanges)
 		}
 	}
@@ -184,7 +186,8 @@ func (s *survey) readMappings(ctx context.Context) error {
 func (s *survey) addRange(p *sampledProcess, a area, seen map[string]bool) {
 	key := strconv.FormatUint(uint64(a.start), 16)
 	if a.sameInAllProcesses() {
-		if key = a.fileRange(); seen[key] {
+		key = a.fileRange()
+		if seen[key] {
 			return
 		}
 	}

@@ -72,9 +72,11 @@ func TestSegmentsAreScannedOnceForAllProcesses(t *testing.T) {
 	require.NoError(t, err)
 	set, scans := newSegmentSet(root, maxSharedSamples), 0
 	set.ordinary = func(segment) error {
-		if scans++; scans == 1 {
+		scans++
+		if scans == 1 {
 			return os.ErrNotExist // the first process has exited
 		}
+
 		return nil
 	}
 	for _, pid := range pids {
@@ -98,7 +100,8 @@ func TestHugePagesAreLookedForUntilAllAreFound(t *testing.T) {
 		find := func(addresses []uintptr) ([]int32, error) {
 			nodes := make([]int32, len(addresses))
 			for i, at := range addresses {
-				if lookups++; int(at/hugeStride)%4 != pid {
+				lookups++
+				if int(at/hugeStride)%4 != pid {
 					nodes[i] = -1
 				}
 			}

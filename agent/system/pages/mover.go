@@ -146,18 +146,24 @@ func (m *Mover) step(ctx context.Context, bytes int64) error {
 	if ctx.Err() != nil {
 		return abortError{context.Cause(ctx)}
 	}
-	if m.seen += bytes; m.seen > maxScanBytes {
+
+	m.seen += bytes
+	if m.seen > maxScanBytes {
 		return abortError{errors.New("the processes have more than 64Ti mapped, mostly without resident memory")}
 	}
+
 	return nil
 }
 
 // throttle sleeps for as long as some work took, once that adds up to a few milliseconds. Shorter timers are imprecise.
 func (m *Mover) throttle(ctx context.Context, took time.Duration) {
 	const minSleep = 5 * time.Millisecond
-	if m.pendingSleep += took; m.pendingSleep < minSleep {
+
+	m.pendingSleep += took
+	if m.pendingSleep < minSleep {
 		return
 	}
+
 	select {
 	case <-ctx.Done():
 	case <-time.After(m.pendingSleep):
@@ -178,7 +184,8 @@ func threadCPUTime() time.Duration {
 func (m *Mover) adapt(pages int, took time.Duration, overhead func() time.Duration) {
 	switch {
 	case took > targetBatchTime:
-		if took -= overhead(); took > targetBatchTime {
+		took -= overhead()
+		if took > targetBatchTime {
 			m.batch = max(minBatchPages, int(int64(pages)*int64(targetBatchTime)/int64(took)))
 			return
 		}

@@ -156,9 +156,12 @@ func hiddenMemoryMoves(t *testing.T, huge bool) {
 	var most int
 	require.Eventually(t, func() bool {
 		require.NoError(t, syscall.Kill(pid, syscall.SIGSTOP))
-		if most = hidden(); most >= 1000 || !hides(t) {
+
+		most = hidden()
+		if most >= 1000 || !hides(t) {
 			return true
 		}
+
 		require.NoError(t, syscall.Kill(pid, syscall.SIGCONT))
 		return false
 	}, time.Minute, 100*time.Millisecond)
@@ -226,7 +229,8 @@ func TestAProcessThatEndsMeanwhileIsNoError(t *testing.T) {
 	there := 0
 	m.Before = func(context.Context) error {
 		if !ended("/proc", pid) {
-			if there = onNode(t, pid, 1); there > 8<<20 {
+			there = onNode(t, pid, 1)
+			if there > 8<<20 {
 				require.NoError(t, syscall.Kill(pid, syscall.SIGKILL))
 				require.Eventually(t, func() bool { return ended("/proc", pid) }, 45*time.Second, 10*time.Millisecond)
 			}
@@ -243,9 +247,11 @@ func TestAMoveEndsWhenItIsTold(t *testing.T) {
 	enough := errors.New("enough")
 	batches := 0
 	m := &Mover{ProcRoot: "/proc", To: 1, Before: func(context.Context) error {
-		if batches++; batches > 3 {
+		batches++
+		if batches > 3 {
 			return enough
 		}
+
 		return nil
 	}}
 	_, err := m.Move(t.Context(), []int{os.Getpid()})

@@ -124,7 +124,9 @@ func (ss *segmentSet) visit(pid int, areas []area) error {
 			continue
 		}
 		err := ss.ordinary(s)
-		if ss.done[id] = !gone(err); record(err) {
+
+		ss.done[id] = !gone(err)
+		if record(err) {
 			break
 		}
 	}
@@ -134,13 +136,17 @@ func (ss *segmentSet) visit(pid int, areas []area) error {
 func (ss *segmentSet) visitHuge(dir string, pid int, a area) (err error) {
 	h := ss.hugeFiles[a.fileID()]
 	if h == nil {
-		if h, err = statHuge(a.file(dir), ss.maxHugePages); gone(err) {
+		h, err = statHuge(a.file(dir), ss.maxHugePages)
+		if gone(err) {
 			return err
 		}
+
 		if h == nil {
 			h = &hugeFile{pageSize: hugeStride, allocated: int64(a.end - a.start), failed: true} // assume the worst
 		}
-		if ss.hugeFiles[a.fileID()] = h; err != nil {
+
+		ss.hugeFiles[a.fileID()] = h
+		if err != nil {
 			return err
 		}
 	}

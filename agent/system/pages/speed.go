@@ -58,7 +58,9 @@ func MeasureSpeed(a, b int) (s Speed, err error) {
 				sink(mem[page*size])
 			}
 		}
-		if times[phase], s.Call, err = timeMoves(addresses, a, b); err != nil {
+
+		times[phase], s.Call, err = timeMoves(addresses, a, b)
+		if err != nil {
 			return s, err
 		}
 	}

@@ -138,7 +138,9 @@ func (h Handler) threads(p *change.ProcessStop) (stopped, all int, err error) {
 		if err != nil {
 			return 0, 0, err
 		}
-		if all++; state == "T" {
+
+		all++
+		if state == "T" {
 			stopped++
 		}
 	}

@@ -120,9 +120,12 @@ func (w *walk) readLink(fd int) (string, error) {
 	if err := unix.Fstatfs(fd, &fs); err != nil {
 		return "", err
 	}
-	if w.links++; w.links > maxLinks || w.resolve&unix.RESOLVE_NO_SYMLINKS != 0 || fs.Type == unix.PROC_SUPER_MAGIC {
+
+	w.links++
+	if w.links > maxLinks || w.resolve&unix.RESOLVE_NO_SYMLINKS != 0 || fs.Type == unix.PROC_SUPER_MAGIC {
 		return "", unix.ELOOP
 	}
+
 	target := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(fd, "", target)
 	return string(target[:max(n, 0)]), err

@@ -195,9 +195,12 @@ func (h *Handler) Revert(c change.Change) error {
 			if _, err := h.await(ctx, m, s.Unit, "active", "failed"); err != nil {
 				return err
 			}
-			if u, err = unitProperties(ctx, m, s.Unit); err != nil {
+
+			u, err = unitProperties(ctx, m, s.Unit)
+			if err != nil {
 				return err
 			}
+
 			if !u.up() {
 				return fmt.Errorf("%s was started but is %s: see `systemctl status %s`", s.Unit, u.text("ActiveState"), s.Unit)
 			}

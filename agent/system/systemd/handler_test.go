@@ -57,7 +57,8 @@ func (f *fake) GetUnitPropertiesContext(_ context.Context, name string) (map[str
 		return map[string]any{"LoadState": "not-found", "ActiveState": "inactive"}, nil
 	}
 	if next, ok := u["next"].(string); ok {
-		if f.slow--; f.slow < 0 {
+		f.slow--
+		if f.slow < 0 {
 			u["ActiveState"] = next
 			delete(u, "next")
 		}

@@ -81,9 +81,12 @@ func (h *Handler) Keep(l Limits) error {
 		if err := m.SetUnitPropertiesContext(ctx, l.Unit, true, set...); err != nil {
 			return fmt.Errorf("set the limits of %s in systemd: %w", l.Unit, err)
 		}
-		if u, err = unitTypeProperties(ctx, m, l.Unit); err != nil {
+
+		u, err = unitTypeProperties(ctx, m, l.Unit)
+		if err != nil {
 			return err
 		}
+
 		for _, x := range limits {
 			if !u.has(x) {
 				return fmt.Errorf("systemd reports %s=%v for %s after it was set to %d", x.property, u[x.property], l.Unit, x.current)

@@ -85,9 +85,11 @@ func (u *Units) with(timeout time.Duration, do func(context.Context, manager) er
 // Version returns the version of systemd. It proves that systemd answers.
 func (u *Units) Version() (version string, err error) {
 	err = u.with(requestTimeout, func(_ context.Context, m manager) error {
-		if version, err = m.GetManagerProperty("Version"); err != nil {
+		version, err = m.GetManagerProperty("Version")
+		if err != nil {
 			return fmt.Errorf("%w: %w", ErrUnreachable, err)
 		}
+
 		return nil
 	})
 	return strings.Trim(version, `"`), err
@@ -112,9 +114,12 @@ func (u *Units) Update(name string, desired func() (Resources, error)) error {
 		if len(changed) == 0 {
 			return nil
 		}
-		if record, err = u.set(ctx, m, name, record, changed...); err != nil {
+
+		record, err = u.set(ctx, m, name, record, changed...)
+		if err != nil {
 			return err
 		}
+
 		if left := r.changedIn(record); len(left) > 0 {
 			p := left[0]
 			return fmt.Errorf("systemd reports %s=%v for %s after it was set to %v", p.Name, record[p.Name], name, p.Value.Value())

@@ -69,9 +69,12 @@ func cpuacct1(dir string, g *state.GroupUsage) error {
 
 func memory1(dir string, g *state.GroupUsage) error {
 	var err error
-	if g.MemoryBytes, err = readNumber(filepath.Join(dir, "memory.usage_in_bytes")); err != nil {
+
+	g.MemoryBytes, err = readNumber(filepath.Join(dir, "memory.usage_in_bytes"))
+	if err != nil {
 		return err
 	}
+
 	kinds := kinds1()
 	var inactive int64
 	err = readFlat(filepath.Join(dir, "memory.stat"), func(key []byte, n int64) {
@@ -93,9 +96,11 @@ func memory1(dir string, g *state.GroupUsage) error {
 	}
 	g.WorkingSetBytes = max(0, g.MemoryBytes-inactive)
 	// memory.failcnt counts how often usage reached the limit, like the "max" event of cgroup v2.
-	if g.MemoryEvents["max"], err = readNumber(filepath.Join(dir, "memory.failcnt")); err != nil {
+	g.MemoryEvents["max"], err = readNumber(filepath.Join(dir, "memory.failcnt"))
+	if err != nil {
 		return err
 	}
+
 	// If the limit of memory plus swap is the same, as in Kubernetes, usage reaches that first (try_charge_memcg in
 	// mm/memcontrol.c).
 	withSwap, err := readNumber(filepath.Join(dir, "memory.memsw.failcnt"))

@@ -65,9 +65,12 @@ func cpuKey(c *state.CPUUsage, key []byte, n int64) {
 
 func memory2(dir string, g *state.GroupUsage) error {
 	var err error
-	if g.MemoryBytes, err = readNumber(filepath.Join(dir, "memory.current")); err != nil {
+
+	g.MemoryBytes, err = readNumber(filepath.Join(dir, "memory.current"))
+	if err != nil {
 		return err
 	}
+
 	var inactive int64
 	kinds := memoryKinds()
 	err = readFlat(filepath.Join(dir, "memory.stat"), func(key []byte, n int64) {

@@ -109,7 +109,9 @@ func socketInodes(procRoot string, in *state.Instance) (map[uint32]bool, error) 
 		if err != nil && !ended(err) {
 			return nil, fmt.Errorf("list descriptors of process %d: %w", pid, err)
 		}
-		if left -= n; left == 0 {
+
+		left -= n
+		if left == 0 {
 			return nil, fmt.Errorf("the gateway has more than %d open files", maxGatewayDescriptors)
 		}
 	}

@@ -50,7 +50,8 @@ func readColumns(file, prefix string, into map[string]*int64) error {
 		var text []byte
 		text, rows[1], _ = bytes.Cut(rows[1], space)
 		if value := into[string(name)]; value != nil {
-			if *value, err = number(text); err != nil {
+			*value, err = number(text)
+			if err != nil {
 				return fmt.Errorf("read %s: %w", file, err)
 			}
 		}

@@ -52,7 +52,9 @@ func (t *PeerTracker) Begin(instances []state.Instance) {
 	kept := make(map[string]*tracked, len(instances))
 	for i := range instances {
 		id := instances[i].ID
-		if kept[id] = t.instances[id]; kept[id] == nil {
+
+		kept[id] = t.instances[id]
+		if kept[id] == nil {
 			kept[id] = &tracked{}
 		}
 	}
@@ -79,7 +81,9 @@ func (t *PeerTracker) Take(procRoot string, in *state.InstanceStatus, faults []s
 	var err error
 	if now.Before(k.watchedUntil) || slices.ContainsFunc(faults, func(f state.Fault) bool { return concerns(&f, in.ID, now) }) {
 		var sockets []socket
-		if sockets, err = established(procRoot, &in.Instance); sockets != nil {
+
+		sockets, err = established(procRoot, &in.Instance)
+		if sockets != nil {
 			k.observe(sockets, now)
 		}
 	}
@@ -169,9 +173,12 @@ func (c socketCounters) roundTripSince(old socketCounters) (rtt time.Duration, f
 // happen outside the instance's TCP stack.
 func (k *tracked) count(in *state.InstanceStatus, faults []state.Fault) {
 	old := k.network
-	if k.network = nil; in.Usage != nil {
+
+	k.network = nil
+	if in.Usage != nil {
 		k.network = in.Usage.Network
 	}
+
 	if now := k.network; old != nil && now != nil {
 		k.pending.Counted = true
 		k.pending.Resets += max(0, now.ReceivedResets-old.ReceivedResets)

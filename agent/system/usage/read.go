@@ -163,7 +163,9 @@ func readPressure(prefix, suffix string) (*state.Pressure, error) {
 		if err != nil {
 			return nil, err
 		}
-		if *r.into, err = parseStall(data); err != nil {
+
+		*r.into, err = parseStall(data)
+		if err != nil {
 			return nil, fmt.Errorf("read %s: %w", name, err)
 		}
 	}

@@ -107,7 +107,8 @@ func TestEveryOperatorGetsSeparatePoliciesForTwoClusters(t *testing.T) {
 					p.Labels[key] = name
 				}
 				for key, value := range maps.All(server.Labels) {
-					if p.Labels[key] = value; value == "" {
+					p.Labels[key] = value
+					if value == "" {
 						p.Labels[key] = name
 					}
 				}

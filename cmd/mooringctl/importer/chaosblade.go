@@ -47,9 +47,12 @@ func (d *draft) blade(spec fields) []*draft {
 	if len(list) == 0 {
 		d.reject(spec.at("experiments"), "specify a list of at least one experiment")
 	}
-	if d.rejectUnknown(); len(d.reasons) > 0 {
+
+	d.rejectUnknown()
+	if len(d.reasons) > 0 {
 		return all
 	}
+
 	for i, one := range list {
 		x := &draft{options: d.options, name: d.name, several: len(list) > 1, path: fmt.Sprintf("spec.experiments[%d]", i)}
 		x.report = &report{document: d.document, source: fmt.Sprintf("%s[%d]", d.source, i)}

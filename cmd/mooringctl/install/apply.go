@@ -49,7 +49,9 @@ func (ch change) applyTo(live *object) (*object, error) {
 		result = replaceContent(live, desired)
 	default:
 		var err error
-		if result, err = ch.mergeInto(live); err != nil {
+
+		result, err = ch.mergeInto(live)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -158,9 +160,12 @@ func (c *Cluster) apply(ctx context.Context, ch change, dryRun bool) (outcome, e
 			}
 		}
 		result.previous = live
-		if result.stored, err = ch.applyTo(live); err != nil {
+
+		result.stored, err = ch.applyTo(live)
+		if err != nil {
 			return err
 		}
+
 		switch {
 		case live == nil:
 			result.action = "created"

@@ -167,9 +167,12 @@ func (c *Cluster) ensureCertificates(ctx context.Context, namespace string, now 
 	if problem := cmp.Or(broken, expiring); problem != nil && len(ids[0].chain())+len(ids[1].chain()) > 0 {
 		c.printf("Renewing the certificates: %v", problem)
 	}
-	if pending, err = c.pendingCertificates(ctx, pending, ids, now); err != nil {
+
+	pending, err = c.pendingCertificates(ctx, pending, ids, now)
+	if err != nil {
 		return false, err
 	}
+
 	if err := c.rotate(ctx, ids, pending, broken == nil); err != nil {
 		return false, err
 	}

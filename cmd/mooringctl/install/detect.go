@@ -37,12 +37,17 @@ func (c *Cluster) detect(ctx context.Context, namespace, helmCommand string) (in
 	if err != nil {
 		return in, err
 	}
-	if in.agent, err = getTyped[appsv1.DaemonSet](ctx, c, namespace, agentName); err != nil {
+
+	in.agent, err = getTyped[appsv1.DaemonSet](ctx, c, namespace, agentName)
+	if err != nil {
 		return in, err
 	}
-	if in.controller, err = getTyped[appsv1.Deployment](ctx, c, namespace, controllerName); err != nil {
+
+	in.controller, err = getTyped[appsv1.Deployment](ctx, c, namespace, controllerName)
+	if err != nil {
 		return in, err
 	}
+
 	if in.controller != nil {
 		in.readController(in.controller)
 	}

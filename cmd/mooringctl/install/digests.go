@@ -11,9 +11,11 @@ func pinned(image string) bool { return strings.Contains(image, "@") }
 
 // pinImages applies the requested digests to s.
 func (r Request) pinImages(s *settings, installed settings) (err error) {
-	if s.agentImage, err = pin("agent", s.agentImage, installed.agentImage, r.AgentDigest); err != nil {
+	s.agentImage, err = pin("agent", s.agentImage, installed.agentImage, r.AgentDigest)
+	if err != nil {
 		return err
 	}
+
 	s.controllerImage, err = pin("controller", s.controllerImage, installed.controllerImage, r.ControllerDigest)
 	switch {
 	case err != nil, r.AgentDigest == "" && r.ControllerDigest == "":

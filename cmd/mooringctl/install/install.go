@@ -119,15 +119,21 @@ func (c *Cluster) plan(ctx context.Context, r Request) (p plan, err error) {
 	if err != nil {
 		return p, err
 	}
-	if r.Options, err = adaptTo(server, r.Options); err != nil {
+
+	r.Options, err = adaptTo(server, r.Options)
+	if err != nil {
 		return p, err
 	}
+
 	if err := c.checkAccess(ctx, detectionAccess(r.Namespace)); err != nil {
 		return p, err
 	}
-	if p.installed, err = c.detect(ctx, r.Namespace, helmUpgrade); err != nil {
+
+	p.installed, err = c.detect(ctx, r.Namespace, helmUpgrade)
+	if err != nil {
 		return p, err
 	}
+
 	p.wanted, err = r.resolve(p.installed.settings)
 	// An impossible transition comes first, because changing the other options would not help.
 	if err := cmp.Or(p.checkTransition(), err); err != nil {

@@ -105,9 +105,12 @@ func (c *Cluster) planUninstall(ctx context.Context, r UninstallRequest) (in ins
 	if err := c.checkAccess(ctx, detectionAccess(r.Namespace)); err != nil {
 		return in, nil, err
 	}
-	if in, err = c.detect(ctx, r.Namespace, helmUninstall); err != nil {
+
+	in, err = c.detect(ctx, r.Namespace, helmUninstall)
+	if err != nil {
 		return in, nil, err
 	}
+
 	maps.Copy(in.options, adapted)
 	candidates, err := uninstallCandidates(in)
 	if err != nil {

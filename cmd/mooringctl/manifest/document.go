@@ -42,7 +42,9 @@ func locate(n *yaml.Node, field string) (*yaml.Node, int) {
 	line := n.Line
 	for field != "" && n != nil {
 		var at int
-		if n, at, field = child(resolve(n), strings.TrimPrefix(field, ".")); n != nil {
+
+		n, at, field = child(resolve(n), strings.TrimPrefix(field, "."))
+		if n != nil {
 			line = at
 		}
 	}
@@ -104,7 +106,9 @@ func appendDocuments(documents []*Document, file string, root *yaml.Node, value 
 			node = nodes.Content[i]
 		}
 		var err error
-		if documents, err = appendDocuments(documents, file, node, item); err != nil {
+
+		documents, err = appendDocuments(documents, file, node, item)
+		if err != nil {
 			return nil, err
 		}
 	}

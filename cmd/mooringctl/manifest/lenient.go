@@ -42,7 +42,8 @@ func (d *Document) normalize(path string, value any, s *schema.Structural) any {
 	case bool, int64, float64:
 		text := fmt.Sprint(value)
 		if decimal, ok := value.(float64); ok {
-			if text = strconv.FormatFloat(decimal, 'f', -1, 64); s.XIntOrString {
+			text = strconv.FormatFloat(decimal, 'f', -1, 64)
+			if s.XIntOrString {
 				return text
 			}
 		}

@@ -30,7 +30,8 @@ func (d *nodeDecoder) decode(n *yaml.Node, depth int, aliased bool) (any, error)
 		return nil, d.errorf(n, "values are nested more than %d levels deep", maxDepth)
 	}
 	if aliased {
-		if d.expanded += nodeSize + len(n.Value); d.expanded > MaxSize {
+		d.expanded += nodeSize + len(n.Value)
+		if d.expanded > MaxSize {
 			return nil, d.errorf(n, "YAML aliases expand to more than %d MiB: use fewer aliases", MaxSize>>20)
 		}
 	}
@@ -43,7 +44,9 @@ func (d *nodeDecoder) decode(n *yaml.Node, depth int, aliased bool) (any, error)
 		items := make([]any, len(n.Content))
 		for i, item := range n.Content {
 			var err error
-			if items[i], err = d.decode(item, depth+1, aliased); err != nil {
+
+			items[i], err = d.decode(item, depth+1, aliased)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -49,7 +49,8 @@ func Parse(name string, data []byte) ([]*Document, error) {
 	}
 	roots, isJSON := parseJSON(text)
 	if !isJSON {
-		if roots, err = parseYAML(name, text); err != nil {
+		roots, err = parseYAML(name, text)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -63,7 +64,9 @@ func Parse(name string, data []byte) ([]*Document, error) {
 		if value == nil {
 			continue
 		}
-		if documents, err = appendDocuments(documents, name, root, value); err != nil {
+
+		documents, err = appendDocuments(documents, name, root, value)
+		if err != nil {
 			return nil, err
 		}
 	}

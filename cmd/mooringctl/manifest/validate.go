@@ -116,7 +116,8 @@ func (d *Document) validate() (runtime.Object, []problem, error) {
 	var problems []problem
 	errs := checkMetadata(&unstructured.Unstructured{Object: object})
 	for _, err := range append(errs, definition.Validate(object, nil)...) {
-		if problems = append(problems, d.describe(err)); len(problems) > maxProblems {
+		problems = append(problems, d.describe(err))
+		if len(problems) > maxProblems {
 			break
 		}
 	}

@@ -32,9 +32,12 @@ func (f *movingAgent) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agen
 func (f *movingAgent) Status(ctx context.Context, r *agentpb.StatusRequest) (*agentpb.StatusReply, error) {
 	s, err := f.fakeAgent.Status(ctx, r)
 	m := &agentpb.LastMove{To: "1", Before: tookMillis(1, 2), During: tookMillis(2, 4)}
-	if f.looks++; f.looks > 1 {
+
+	f.looks++
+	if f.looks > 1 {
 		m.After = tookMillis(1, 3)
 	}
+
 	s.Instances[0].LastMove = m
 	return s, err
 }

@@ -102,9 +102,12 @@ func (s *simulation) run(ctx context.Context, file, only, write string) error {
 			return fmt.Errorf("open trace: %w", err)
 		}
 		defer f.Close()
-		if trace, err = simulate.Read(f); err != nil {
+
+		trace, err = simulate.Read(f)
+		if err != nil {
 			return fmt.Errorf("read trace %q: %w", file, err)
 		}
+
 		if len(trace) == 0 {
 			return fmt.Errorf("read trace %q: it has no events", file)
 		}

@@ -77,7 +77,8 @@ func (d Diagnosis) Layers(l *agentpb.Layers) string {
 func Sections(texts ...string) string {
 	var kept []string
 	for _, t := range texts {
-		if t = strings.Trim(t, "\n"); t != "" {
+		t = strings.Trim(t, "\n")
+		if t != "" {
 			kept = append(kept, CleanLines(t)+"\n")
 		}
 	}

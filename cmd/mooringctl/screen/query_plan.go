@@ -76,9 +76,11 @@ func (q QueryPlan) Tree(title string, p *agentpb.ExecutionPlan) string {
 		title += " in database " + p.GetDatabase()
 	}
 	clock := func(at time.Time) string {
-		if at = at.In(q.Now.Location()); at.Format(time.DateOnly) != q.Now.Format(time.DateOnly) {
+		at = at.In(q.Now.Location())
+		if at.Format(time.DateOnly) != q.Now.Format(time.DateOnly) {
 			return at.Format(time.DateTime)
 		}
+
 		return at.Format(time.TimeOnly)
 	}
 	title += fmt.Sprintf(", seen from %s to %s (%s)", clock(p.GetFirstSeen().AsTime()), clock(p.GetLastSeen().AsTime()), p.BasisText())

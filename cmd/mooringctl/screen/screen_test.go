@@ -173,9 +173,11 @@ func TestWithoutATerminalFramesHoldNoEscapes(t *testing.T) {
 	var b bytes.Buffer
 	n := 0
 	l := Live{Out: &b, Interval: time.Millisecond, Sort: "load", Next: func(context.Context, string) (Frame, error) {
-		if n++; n == 3 {
+		n++
+		if n == 3 {
 			return Frame{}, errors.New("the agent is gone")
 		}
+
 		return frame("load"), nil
 	}}
 	require.EqualError(t, l.Run(context.Background()), "the agent is gone")

@@ -48,7 +48,9 @@ func Blockers(b *agentpb.Blocking) string {
 		if depth := int(l.GetDepth()); depth > 0 {
 			row[0] = strings.Repeat("  ", min(depth-1, 10)) + "└ " + row[0]
 		}
-		if t.add(row...); l.GetEndCommand() != "" {
+
+		t.add(row...)
+		if l.GetEndCommand() != "" {
 			commands += "To end the blocker and roll back its work: " + Clean(l.GetEndCommand()) + "\n"
 		}
 	}
@@ -85,7 +87,8 @@ func sessionList(r *agentpb.SessionsReply) string {
 			continue
 		}
 		if s.GetState() == state.SessionUnknown {
-			if unknown++; unknown > shownUnknown {
+			unknown++
+			if unknown > shownUnknown {
 				continue
 			}
 		}

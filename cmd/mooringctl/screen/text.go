@@ -63,7 +63,8 @@ func Cut(s string, columns int) string {
 	}
 	n := 0
 	for i, r := range s {
-		if n += cells(r); n > columns-1 {
+		n += cells(r)
+		if n > columns-1 {
 			return s[:i] + "…"
 		}
 	}

@@ -142,7 +142,8 @@ func newReport(before, after instance, records []record) report {
 		r.codes[e.Code] += int(e.Count)
 	}
 	for _, e := range before.Errors {
-		if r.codes[e.Code] -= int(e.Count); r.codes[e.Code] == 0 {
+		r.codes[e.Code] -= int(e.Count)
+		if r.codes[e.Code] == 0 {
 			delete(r.codes, e.Code)
 		}
 	}

@@ -180,7 +180,9 @@ func (s *planServer) follow(t *testing.T, a *agent, digest string, slow time.Dur
 		if !advice.GetConfirmed() {
 			continue
 		}
-		if s.confirmed++; 2*after > slow {
+
+		s.confirmed++
+		if 2*after > slow {
 			s.notHalved++
 			t.Logf("not halved, %v to %v: %s for %.200q", slow, after, advice.GetDdl(), s.executed[digest].text)
 		}

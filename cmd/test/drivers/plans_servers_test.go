@@ -196,9 +196,12 @@ func (s *planServer) readLog(t *testing.T) map[string]*executedCall {
 	calls := map[string]*executedCall{}
 	add := func(d sqltext.Dialect, text string, reads map[string]bool, c executedCall) {
 		digest := fmt.Sprintf("%016x", sqltext.Key(d|sqltext.Complete, []byte(text)))
-		if c.reads = namesOf(reads); !strings.Contains(text, "$1") && isWorkload(text) {
+
+		c.reads = namesOf(reads)
+		if !strings.Contains(text, "$1") && isWorkload(text) {
 			c.text = text
 		}
+
 		if earlier := calls[digest]; earlier == nil || earlier.text == "" || earlier.reads == "" {
 			calls[digest] = &c
 		}

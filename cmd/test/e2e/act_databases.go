@@ -32,9 +32,11 @@ func (s *stage) databasesAnswer(ctx context.Context) error {
 		// is one.
 		var got string
 		if err := s.Eventually(ctx, q.name, func(context.Context) (err error) {
-			if got, err = q.ask(); err == nil && got != q.want {
+			got, err = q.ask()
+			if err == nil && got != q.want {
 				err = fmt.Errorf("it says %q, not %q", got, q.want)
 			}
+
 			return err
 		}); err != nil {
 			return err

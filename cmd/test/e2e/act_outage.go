@@ -36,10 +36,14 @@ func (s *stage) loseControl(ctx context.Context) error {
 			return err
 		}
 		var err error
-		if address[a.name], err = s.serverAddress(ctx, a.pod); err != nil {
+
+		address[a.name], err = s.serverAddress(ctx, a.pod)
+		if err != nil {
 			return err
 		}
-		if lasting, err = s.window(ctx, a.name); err != nil { // the last one lasts
+
+		lasting, err = s.window(ctx, a.name)
+		if err != nil { // the last one lasts
 			return err
 		}
 	}

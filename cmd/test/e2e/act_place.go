@@ -82,9 +82,12 @@ func (s *stage) nextContainer(ctx context.Context, before *corev1.Pod) (string, 
 		if err != nil {
 			return err
 		}
-		if id = containerOf(p); id == "" || id == containerOf(before) || !p.Status.ContainerStatuses[0].Ready {
+
+		id = containerOf(p)
+		if id == "" || id == containerOf(before) || !p.Status.ContainerStatuses[0].Ready {
 			return errors.New("there is none yet")
 		}
+
 		return nil
 	})
 	return id, err

@@ -106,9 +106,11 @@ func (s *stage) pinned(ctx context.Context, pod string) error {
 	var values []string
 	var node int
 	err := s.Eventually(ctx, pod+" to be on one NUMA node", func(ctx context.Context) (err error) {
-		if values, err = s.control(ctx, pod, "cpuset.mems.effective", "cpuset.cpus.effective", "memory.numa_stat"); err == nil {
+		values, err = s.control(ctx, pod, "cpuset.mems.effective", "cpuset.cpus.effective", "memory.numa_stat")
+		if err == nil {
 			node, err = strconv.Atoi(values[0])
 		}
+
 		return err
 	})
 	if err != nil {
@@ -122,9 +124,12 @@ func (s *stage) pinned(ctx context.Context, pod string) error {
 		if err != nil {
 			return err
 		}
-		if share = onNode(stat[0], node); share < 0.95 {
+
+		share = onNode(stat[0], node)
+		if share < 0.95 {
 			return fmt.Errorf("%.1f %% of it is", 100*share)
 		}
+
 		return nil
 	})
 	if err != nil {

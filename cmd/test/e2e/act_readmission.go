@@ -115,7 +115,9 @@ func (s *stage) runningContainers(ctx context.Context) (map[string]string, error
 		if p.Status.Phase != corev1.PodRunning {
 			continue
 		}
-		if running[p.Name] = string(p.UID); p.Namespace == cluster.Namespace {
+
+		running[p.Name] = string(p.UID)
+		if p.Namespace == cluster.Namespace {
 			running[p.Name] += "/" + containerOf(p)
 		}
 	}

@@ -42,12 +42,16 @@ func (s *stage) tellByCRI(ctx context.Context) error {
 	var was []string
 	var told runtimeLimits
 	err = s.Eventually(ctx, "cache-0 to be on one NUMA node", func(ctx context.Context) (err error) {
-		if was, err = s.control(ctx, "cache-0", places...); err != nil {
+		was, err = s.control(ctx, "cache-0", places...)
+		if err != nil {
 			return err
 		}
-		if told, err = s.runtimeKnows(ctx, id); err != nil {
+
+		told, err = s.runtimeKnows(ctx, id)
+		if err != nil {
 			return err
 		}
+
 		if len(was[1]) != 1 || told.CPU.CPUs != was[0] || told.CPU.Mems != was[1] {
 			return fmt.Errorf("it has %q, and the runtime knows %+v", was, told)
 		}

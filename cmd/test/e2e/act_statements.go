@@ -24,9 +24,12 @@ func (s *stage) startPrometheus(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.prometheus, err = s.StartPrometheus(ctx, fmt.Sprintf(prometheusConfig, address)); err != nil {
+
+	s.prometheus, err = s.StartPrometheus(ctx, fmt.Sprintf(prometheusConfig, address))
+	if err != nil {
 		return err
 	}
+
 	return s.Eventually(ctx, "Prometheus to have scraped agent and controller", func(ctx context.Context) error {
 		up, err := s.promQL(ctx, "sum(up)")
 		if err != nil {
@@ -214,9 +217,12 @@ func (s *stage) compareMariaDB(ctx context.Context) (own, ours float64, err erro
 		if err != nil {
 			return 0, 0, err
 		}
-		if own, err = strconv.ParseFloat(text, 64); err != nil {
+
+		own, err = strconv.ParseFloat(text, 64)
+		if err != nil {
 			return 0, 0, fmt.Errorf("read MariaDB's count %q: %w", text, err)
 		}
+
 		ours, err = s.counted(ctx, "ledger-0", "insert")
 		return own, ours, err
 	}

@@ -79,9 +79,12 @@ func (s *stage) replaceAgent(ctx context.Context, victim string, h *handshakes, 
 		return err
 	}
 	s.say("the new agent resumed it %.1f s later", time.Since(stopped).Seconds())
-	if e, err = s.abort(ctx, "resumed"); err != nil {
+
+	e, err = s.abort(ctx, "resumed")
+	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("an experiment that was resumed after an upgrade is aborted", truth(e.Status.Phase == v1alpha1.ExperimentAborted), "", 1)
 	if err := undelayed(ctx, victim); err != nil {
 		return fmt.Errorf("after the abort: %w", err)

@@ -181,9 +181,12 @@ func (s *stage) awaitVerdict(ctx context.Context, name string) (v *v1alpha1.Expe
 		if err != nil {
 			return err
 		}
-		if v = e.Status.Verdict; v == nil {
+
+		v = e.Status.Verdict
+		if v == nil {
 			return fmt.Errorf("it is %q and has no verdict: %v", e.Status.Phase, e.Status.Conditions)
 		}
+
 		return nil
 	})
 	return v, err

@@ -93,9 +93,12 @@ func parse(arguments []string, w io.Writer) (options, error) {
 		return options{}, err
 	}
 	var err error
-	if o.profile, err = node.FindProfile(*profile); err != nil {
+
+	o.profile, err = node.FindProfile(*profile)
+	if err != nil {
 		return options{}, err
 	}
+
 	o.profile.Kernel = cmp.Or(*kernel, o.profile.Kernel)
 	if o.outage != 0 && (o.outage < time.Minute || o.outage > 10*time.Minute) {
 		return options{}, fmt.Errorf("-outage %v is not between 1m and 10m", o.outage)

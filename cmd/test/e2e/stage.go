@@ -60,13 +60,17 @@ func inside(ctx context.Context, o options) (code int, err error) {
 	}
 	s := &stage{begun: time.Now(), logs: o.logs, outage: o.outage, from: o.from, cpus: o.cpus}
 	if !o.profile.Services {
-		if s.playing, err = s.selected(o); err != nil {
+		s.playing, err = s.selected(o)
+		if err != nil {
 			return 2, err
 		}
 	}
-	if s.cache, err = cluster.OpenCache(); err != nil {
+
+	s.cache, err = cluster.OpenCache()
+	if err != nil {
 		return 1, err
 	}
+
 	defer s.cache.Close()
 	b, err := build(ctx)
 	if err != nil {

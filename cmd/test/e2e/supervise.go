@@ -133,9 +133,12 @@ func newRun(runs string) (*runFolder, error) {
 	if err := os.Mkdir(r.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make folder of the run: %w", err)
 	}
-	if r.lock, err = os.Create(filepath.Join(r.dir, "lock")); err != nil {
+
+	r.lock, err = os.Create(filepath.Join(r.dir, "lock"))
+	if err != nil {
 		return nil, fmt.Errorf("lock the run: %w", err)
 	}
+
 	if err := unix.Flock(int(r.lock.Fd()), unix.LOCK_EX); err != nil {
 		return nil, fmt.Errorf("lock the run: %w", err)
 	}

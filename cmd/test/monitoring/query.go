@@ -45,9 +45,12 @@ func (s server) start(dir, rules, target string, all *rig.Group) (err error) {
 	if _, err := os.Stat(program); err != nil {
 		return fmt.Errorf("find Prometheus (cmd/test/setup.sh control unpacks it): %w", err)
 	}
-	if rules, err = filepath.Abs(rules); err != nil {
+
+	rules, err = filepath.Abs(rules)
+	if err != nil {
 		return fmt.Errorf("find rules: %w", err)
 	}
+
 	config := fmt.Sprintf(`global: {scrape_interval: 5s, evaluation_interval: 5s}
 rule_files: ["%s/*.yaml"]
 scrape_configs:
@@ -75,7 +78,8 @@ func (s server) askAll(ctx context.Context, made server, figures *lab.Figures) e
 	for _, q := range all {
 		n, err := s.ask(ctx, q.Expr)
 		if err == nil && n == 0 && q.Needs != "" {
-			if n, err = made.ask(ctx, q.Expr); n > 0 {
+			n, err = made.ask(ctx, q.Expr)
+			if n > 0 {
 				excused++
 				fmt.Printf("%-8s by the example: %s (%s)\n", s.name, q.Where, q.Needs)
 			}

@@ -107,9 +107,11 @@ type databases struct {
 }
 
 func (d *databases) start(ctx context.Context, root string) (err error) {
-	if d.pg, err = dbserver.StartPostgres(ctx, dbserver.Options{Root: root, Dir: "/srv/pg", Address: "127.0.0.1", Port: 25442}); err != nil {
+	d.pg, err = dbserver.StartPostgres(ctx, dbserver.Options{Root: root, Dir: "/srv/pg", Address: "127.0.0.1", Port: 25442})
+	if err != nil {
 		return err
 	}
+
 	if err := d.apart(d.pg, "-pg"); err != nil {
 		return err
 	}
@@ -120,9 +122,12 @@ func (d *databases) start(ctx context.Context, root string) (err error) {
 	if err := d.apart(replica, "-replica"); err != nil {
 		return err
 	}
-	if d.my, err = dbserver.StartMariaDB(ctx, dbserver.Options{Root: root, Dir: "/srv/my", Address: "127.0.0.1", Port: 23316}); err != nil {
+
+	d.my, err = dbserver.StartMariaDB(ctx, dbserver.Options{Root: root, Dir: "/srv/my", Address: "127.0.0.1", Port: 23316})
+	if err != nil {
 		return err
 	}
+
 	if err := d.apart(d.my, ""); err != nil {
 		return err
 	}

@@ -132,7 +132,8 @@ func (n *denseNode) measureCompactSet() {
 // seriesPerInstance counts what Prometheus stores of a text scrape. A native histogram is one series.
 func (n *denseNode) seriesPerInstance(text string) (classic, native float64) {
 	for _, m := range regexp.MustCompile(`(?m)^(\w+)\{.*\binstance="`).FindAllStringSubmatch(text, -1) {
-		if classic++; !strings.HasSuffix(m[1], "_bucket") && !strings.HasSuffix(m[1], "_sum") {
+		classic++
+		if !strings.HasSuffix(m[1], "_bucket") && !strings.HasSuffix(m[1], "_sum") {
 			native++
 		}
 	}

@@ -204,9 +204,11 @@ func (k *ledger) loop(application string, clients int, pause time.Duration, work
 		require.NoError(k.bed.T, s.err)
 		go func() {
 			for ; k.ctx.Err() == nil; time.Sleep(pause) {
-				if work(s); s.err == nil {
+				work(s)
+				if s.err == nil {
 					continue
 				}
+
 				k.change(func() { k.failed++ })
 				s = k.reset(s, application)
 			}
@@ -264,7 +266,8 @@ func (k *ledger) measure(period time.Duration) (e experience) {
 	k.change(func() { k.done, k.failed, k.took = 0, 0, 0 })
 	time.Sleep(period)
 	k.change(func() {
-		if e = (experience{float64(k.done) / period.Seconds(), period, k.failed}); k.done > 0 {
+		e = (experience{float64(k.done) / period.Seconds(), period, k.failed})
+		if k.done > 0 {
 			e.mean = k.took / time.Duration(k.done)
 		}
 	})

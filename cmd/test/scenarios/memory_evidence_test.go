@@ -61,11 +61,14 @@ func succeedsAfterKills(b *testbed.Bed, db *testbed.Database, job func()) {
 	awaitDemand(b, db.Name, "memory", "Steady")
 	for range 4 {
 		kills, limit := db.AwaitUp().OOMKills(), db.MemoryMiB()
-		if job(); db.OOMKills() == kills {
+
+		job()
+		if db.OOMKills() == kills {
 			b.T.Logf("%d kills, %dMi", kills, db.MemoryMiB())
 			require.Greater(b.T, db.MemoryMiB(), int64(128), "the job must not fit the first limit")
 			return
 		}
+
 		b.Until("the kill causes growth", func() bool { return db.MemoryMiB() >= limit*3/2 })
 	}
 	b.T.Fatal("the job was killed four times")

@@ -109,7 +109,9 @@ func concurrently(b *testbed.Bed, steps ...func(*testbed.Bed)) {
 	for _, step := range steps {
 		running.Go(func() { step(b) })
 	}
-	if running.Wait(); b.T.Failed() {
+
+	running.Wait()
+	if b.T.Failed() {
 		b.T.FailNow()
 	}
 }

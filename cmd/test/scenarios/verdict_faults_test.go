@@ -300,7 +300,9 @@ func (r *verdictRun) observe() {
 			if ended[s] || s.injected.Load() == nil {
 				continue
 			}
-			if s.judge(instances[s.ledger.Name], now); now.Sub(*s.injected.Load()) > faultLength-5*time.Second {
+
+			s.judge(instances[s.ledger.Name], now)
+			if now.Sub(*s.injected.Load()) > faultLength-5*time.Second {
 				ended[s] = true
 				r.judgePage(s, now)
 			}

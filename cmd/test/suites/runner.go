@@ -72,9 +72,12 @@ func (r runner) runOne(ctx context.Context, s suite) error {
 		return err
 	}
 	res := result{Suite: s.name, Started: time.Now(), Fingerprint: before[0].fingerprint}
-	if res.Commit, err = r.tree.commit(); err != nil {
+
+	res.Commit, err = r.tree.commit()
+	if err != nil {
 		return err
 	}
+
 	log, err := r.store.createLog(s.name, res.Started)
 	if err != nil {
 		return fmt.Errorf("create the log of %s: %w", s.name, err)

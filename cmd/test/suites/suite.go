@@ -98,7 +98,9 @@ func (o selection) apply(tree checkout, all []suite) ([]suite, error) {
 	var changed []string
 	if o.since != "" {
 		var err error
-		if changed, err = tree.changedSince(o.since); err != nil {
+
+		changed, err = tree.changedSince(o.since)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -61,9 +61,12 @@ func (k *kubelet) startContainer(p *runningPod, c *container) error {
 	}
 	// With --keep, the cgroup and its count of OOM kills outlive the process.
 	run := runc("run", "--keep", "--no-new-keyring", "--bundle", bundle, c.id())
-	if c.process, err = rig.Start(p.Name, k.bed.logFile(p.Name), run, nil); err != nil {
+
+	c.process, err = rig.Start(p.Name, k.bed.logFile(p.Name), run, nil)
+	if err != nil {
 		return err
 	}
+
 	c.status.ContainerID, c.status.RestartCount = "containerd://"+c.id(), c.starts
 	c.status.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: now()}}
 	c.starts++

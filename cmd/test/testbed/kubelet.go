@@ -136,9 +136,12 @@ func (k *kubelet) syncPod(ctx context.Context, pod *corev1.Pod) error {
 	case p == nil:
 		return k.admit(pod)
 	}
-	if p.Pod = pod; pod.DeletionTimestamp != nil {
+
+	p.Pod = pod
+	if pod.DeletionTimestamp != nil {
 		return k.terminate(p)
 	}
+
 	var conditions []corev1.PodCondition
 	if k.resizes {
 		conditions = k.resize(p)

@@ -67,9 +67,12 @@ func (b *Bed) StartPod(name, script string, s Spec) *Pod {
 			}}},
 		},
 	}
-	if maps.Copy(pod.Labels, s.Labels); s.Edit != nil {
+
+	maps.Copy(pod.Labels, s.Labels)
+	if s.Edit != nil {
 		s.Edit(pod)
 	}
+
 	b.check(os.MkdirAll(b.Volume(name), 0o755))
 	p := &Pod{Namespace: pod.Namespace, Name: name, bed: b, template: pod}
 	p.Create()

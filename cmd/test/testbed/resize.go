@@ -22,7 +22,9 @@ func total(containers []corev1.Container) corev1.ResourceRequirements {
 			limit.Add(own)
 			limited = limited && has
 		}
-		if sum.Requests[name] = request; limited {
+
+		sum.Requests[name] = request
+		if limited {
 			sum.Limits[name] = limit
 		}
 	}
@@ -44,7 +46,9 @@ func admitResize(wanted, allocated, others []corev1.Container, allocatable corev
 		if request.Cmp(capacity) > 0 {
 			return pending(corev1.PodReasonInfeasible, "Node didn't have enough capacity: %s, requested: %s", name, &request)
 		}
-		if used.Add(request); used.Cmp(capacity) > 0 {
+
+		used.Add(request)
+		if used.Cmp(capacity) > 0 {
 			deferred = pending(corev1.PodReasonDeferred, "Node didn't have enough resource: %s, requested: %s", name, &request)
 		}
 	}
@@ -75,13 +79,16 @@ func (k *kubelet) resize(p *runningPod) (conditions []corev1.PodCondition) {
 	}
 	if p.resizing {
 		err := p.applyResources()
-		if p.resizing = err != nil; p.resizing {
+
+		p.resizing = err != nil
+		if p.resizing {
 			conditions = append(conditions,
 				corev1.PodCondition{Type: corev1.PodResizeInProgress, Reason: corev1.PodReasonError, Message: err.Error()})
 		}
 	}
 	for _, c := range p.containers {
-		if c.status.AllocatedResources = c.spec.Resources.Requests; !p.resizing {
+		c.status.AllocatedResources = c.spec.Resources.Requests
+		if !p.resizing {
 			c.status.Resources = c.spec.Resources.DeepCopy()
 		}
 	}

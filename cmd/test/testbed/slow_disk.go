@@ -58,9 +58,12 @@ func (d *Disk) mountImage(dir string) error {
 	server := exec.Command("nsenter", "--mount", fmt.Sprint("--target=", os.Getppid()), self)
 	server.Env = append(os.Environ(), diskServerVariable+"=true")
 	server.ExtraFiles = []*os.File{connection}
-	if d.settings, err = server.StdinPipe(); err != nil {
+
+	d.settings, err = server.StdinPipe()
+	if err != nil {
 		return err
 	}
+
 	d.bed.start(server)
 	return nil
 }
@@ -74,7 +77,9 @@ func (d *Disk) Set(channels int, each time.Duration) {
 // Count makes the kernel count a pod's requests. On cgroup v1, that takes a limit.
 func (d *Disk) Count(p *Pod) {
 	var stat unix.Stat_t
-	if d.bed.check(unix.Stat(d.dir, &stat)); kerneltest.CgroupV1() {
+
+	d.bed.check(unix.Stat(d.dir, &stat))
+	if kerneltest.CgroupV1() {
 		limit := fmt.Sprintf("%d:%d 100000000000", unix.Major(stat.Dev), unix.Minor(stat.Dev))
 		d.bed.check(p.container().cgroup.write("blkio.throttle.read_bps_device", limit))
 		d.bed.check(p.container().cgroup.write("blkio.throttle.write_bps_device", limit))

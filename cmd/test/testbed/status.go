@@ -40,7 +40,8 @@ func (k *kubelet) updateStatus(ctx context.Context, p *runningPod, resize []core
 		s.ObservedGeneration = pod.Generation
 	}
 	for _, c := range p.containers {
-		if s.ContainerStatuses = append(s.ContainerStatuses, c.status); !c.status.Ready {
+		s.ContainerStatuses = append(s.ContainerStatuses, c.status)
+		if !c.status.Ready {
 			ready = corev1.ConditionFalse
 		}
 	}

@@ -56,7 +56,9 @@ func (k *kubelet) prepareVolume(p *runningPod, v corev1.Volume, parent string) (
 		dir = k.hostPath(v.HostPath.Path)
 	case v.PersistentVolumeClaim != nil: // its volume has the same name
 		claim := v.PersistentVolumeClaim.ClaimName
-		if dir = parent + "kubernetes.io~csi/" + claim + "/mount"; !slices.Contains(p.mounted, dir) {
+
+		dir = parent + "kubernetes.io~csi/" + claim + "/mount"
+		if !slices.Contains(p.mounted, dir) {
 			p.mounted = append(p.mounted, dir)
 			return dir, errors.Join(os.MkdirAll(dir, 0o755), unix.Mount(k.bed.Volume(claim), dir, "", unix.MS_BIND, ""))
 		}

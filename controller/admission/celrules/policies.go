@@ -116,7 +116,8 @@ func (e *Enforcer) denial(ctx context.Context, q *admissionv1.AdmissionRequest, 
 		}
 		result := p.conditions.Match(ctx, attributes, nil, access)
 		if result.Matches {
-			if result = p.validations.Match(ctx, attributes, nil, access); result.FailedConditionName != "" {
+			result = p.validations.Match(ctx, attributes, nil, access)
+			if result.FailedConditionName != "" {
 				return result.FailedConditionName, reviewErr
 			}
 		}

@@ -44,9 +44,11 @@ func (e *Enforcer) review(ctx context.Context, q *admissionv1.AdmissionRequest) 
 		}
 		// Compare with the last admitted spec, not the stored one. Otherwise a harmless update would
 		// approve an earlier, unreviewed change.
-		if old, err = e.admitted(stored); err != nil {
+		old, err = e.admitted(stored)
+		if err != nil {
 			return err
 		}
+
 		validate = !sameSpec(r.Spec, old.Spec)
 		if validate && r.onlyStops(stored.Spec) {
 			// Always allow an abort, a suspension or the removal of finalizers. Such an update does not

@@ -72,12 +72,14 @@ func (e *Enforcer) rewrite(document []byte) ([]byte, error) {
 	case err != nil || envelope.Type == watch.Bookmark:
 		return document, err
 	case envelope.Object != nil:
-		if envelope.Object, err = e.rewrite(envelope.Object); err != nil {
+		envelope.Object, err = e.rewrite(envelope.Object)
+		if err != nil {
 			return nil, err
 		}
 	case len(envelope.Items) > 0:
 		for i, item := range envelope.Items {
-			if envelope.Items[i], err = e.view(strings.TrimSuffix(envelope.Kind, "List"), item); err != nil {
+			envelope.Items[i], err = e.view(strings.TrimSuffix(envelope.Kind, "List"), item)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -112,10 +112,13 @@ func (decide Reviewer) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(in.Context(), reviewTimeout)
 	defer cancel()
-	if review.Response = decide(ctx, review.Request); review.Response == nil {
+
+	review.Response = decide(ctx, review.Request)
+	if review.Response == nil {
 		requestRetry(out, in)
 		return
 	}
+
 	review.Response.UID, review.Request = review.Request.UID, nil
 	out.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(out).Encode(&review) // if the API server has stopped waiting, it accepts the object

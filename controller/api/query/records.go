@@ -181,7 +181,8 @@ func (r *Records) Dropped(zone *time.Location) (lines []string) {
 			own = append(own, gapText(g.Value, zone))
 		}
 		for _, line := range own {
-			if members[line] = append(members[line], m.Name); len(members[line]) == 1 {
+			members[line] = append(members[line], m.Name)
+			if len(members[line]) == 1 {
 				lines = append(lines, line)
 			}
 		}

@@ -50,8 +50,11 @@ func (p *Path) Summary() string {
 		place := s.Place()
 		if s.Gateway {
 			inGateways, place = inGateways+s.Duration(), ""
-		} else if spent[place] += s.Duration(); spent[place] > most {
-			slowest, most = place, spent[place]
+		} else {
+			spent[place] += s.Duration()
+			if spent[place] > most {
+				slowest, most = place, spent[place]
+			}
 		}
 		probable[place] = probable[place] || s.Probable
 	}

@@ -58,7 +58,8 @@ func (w *Window) Next(now time.Time, zone TimeZone) (from, to time.Time, err err
 	}
 	year, month, today := now.In(location).Date()
 	for day := today - 1; day <= today+7; day++ { // yesterday's window can extend into today
-		if from, to, err = w.On(time.Date(year, month, day, 12, 0, 0, 0, location)); err != nil || to.After(now) {
+		from, to, err = w.On(time.Date(year, month, day, 12, 0, 0, 0, location))
+		if err != nil || to.After(now) {
 			return from, to, err
 		}
 	}

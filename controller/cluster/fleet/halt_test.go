@@ -70,7 +70,9 @@ func TestHaltKeepsWaitingWhileAgentsRespond(t *testing.T) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
 		t.Cleanup(func() { l.Close() })
-		if addresses = append(addresses, l.Addr().String()); i < 6 {
+
+		addresses = append(addresses, l.Addr().String())
+		if i < 6 {
 			go passOn(l, agent.address, i == 0)
 		}
 	}

@@ -164,7 +164,8 @@ func judgeShard(p *v1alpha1.DatabasePolicy, shard []*Member, stored map[string]s
 		}
 		last := byName[was.primary]
 		orphaned := len(primaries) == 0 && was.primary != "" && (last == nil || last.Unavailable())
-		switch judged[i] = m.Copy; {
+		judged[i] = m.Copy
+		switch {
 		case !m.Unavailable() && m.isVacantPrimary() && len(primaries) > 0:
 			judged[i] = v1alpha1.CopyEmpty // it has lost its data, and with that its place as a replica
 		case m.Unavailable(), m.Copy == v1alpha1.CopyNoData:
@@ -225,7 +226,8 @@ func splitBrain(p *v1alpha1.DatabasePolicy, shard, primaries []*Member) bool {
 // measures its lag only against its own source.
 func brokenUpstream(m *Member, shard map[string]*Member, primaries []*Member) v1alpha1.CopyState {
 	for range len(shard) {
-		switch m = shard[m.Upstream]; {
+		m = shard[m.Upstream]
+		switch {
 		case m == nil, slices.Contains(primaries, m):
 			return ""
 		case m.Copy == v1alpha1.CopyNoData, m.OutOfSync() && len(primaries) > 0:

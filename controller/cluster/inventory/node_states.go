@@ -54,7 +54,9 @@ func (inv *Inventory) NodesOf(ctx context.Context, members []Member) (map[string
 	states, errs := make([]NodeState, len(names)), make([]error, len(names))
 	kube.Parallelize(len(names), func(i int) {
 		var err error
-		if states[i], err = inv.nodes.read(ctx, names[i]); client.IgnoreNotFound(err) != nil { // Kubernetes deletes the pods of a deleted node
+
+		states[i], err = inv.nodes.read(ctx, names[i])
+		if client.IgnoreNotFound(err) != nil { // Kubernetes deletes the pods of a deleted node
 			errs[i] = fmt.Errorf("read node %q: %w", names[i], err)
 		}
 	})

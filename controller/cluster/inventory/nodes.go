@@ -194,7 +194,9 @@ func ParseCPUSet(list string) (cpuset.CPUSet, error) {
 		from, to, _ := strings.Cut(part, "-")
 		first, _ := strconv.Atoi(from) // cpuset.Parse reports syntax errors
 		last, _ := strconv.Atoi(to)
-		if n += 1 + min(max(0, last-first), most); n > most {
+
+		n += 1 + min(max(0, last-first), most)
+		if n > most {
 			return cpuset.New(), fmt.Errorf("%.64q has more than %d numbers", list, most)
 		}
 	}

@@ -134,7 +134,9 @@ func allPrimary(all []Member, cluster string) bool {
 		if m.Cluster != cluster || m.ReportedRole == "" {
 			continue
 		}
-		if n++; m.ReportedRole != v1alpha1.Primary {
+
+		n++
+		if m.ReportedRole != v1alpha1.Primary {
 			return false
 		}
 	}

@@ -122,7 +122,8 @@ func (inv *Inventory) ShardStates(
 	maintenance.onlyMixed = true
 	var shards []v1alpha1.ShardStatus
 	for key, members := range rows {
-		if members = withoutExpired(members, at); len(members) > 0 {
+		members = withoutExpired(members, at)
+		if len(members) > 0 {
 			s := v1alpha1.ShardStatus{Name: key.shard, Cluster: key.cluster, Members: members}
 			s.Maintenance = maintenance.stored(ctx, present[key], before[key].Maintenance)
 			summarize(p, &s, before[key], present[key], now)
@@ -170,7 +171,8 @@ func withoutExpired(members []v1alpha1.ShardMember, now time.Time) []v1alpha1.Sh
 	removed := 0
 	for _, x := range members {
 		if isRemoved(x) {
-			if removed++; removed > maxRemoved || now.Sub(x.Since.Time) > memberHistory {
+			removed++
+			if removed > maxRemoved || now.Sub(x.Since.Time) > memberHistory {
 				continue
 			}
 		}
@@ -226,7 +228,9 @@ func shardState(p *v1alpha1.DatabasePolicy, s *v1alpha1.ShardStatus, was v1alpha
 		case m.Role == "" && reportedCopy(m.report) == "": // also if the server rejects the probe's account
 			withoutRole++
 		}
-		if running++; m.IsCopy() {
+
+		running++
+		if m.IsCopy() {
 			copies++
 		}
 	}
@@ -291,7 +295,8 @@ func withinLimit(shards []v1alpha1.ShardStatus) []v1alpha1.ShardStatus {
 	var kept []v1alpha1.ShardStatus
 	free := v1alpha1.MaxShardMembers
 	for _, s := range shards {
-		if s.Members = slices.DeleteFunc(s.Members, isRemoved); len(s.Members) > 0 && len(s.Members) <= free {
+		s.Members = slices.DeleteFunc(s.Members, isRemoved)
+		if len(s.Members) > 0 && len(s.Members) <= free {
 			kept, free = append(kept, s), free-len(s.Members)
 		}
 	}

@@ -30,7 +30,9 @@ func SelectTargets(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, own 
 	selector := labels.Everything()
 	if t.Selector != nil {
 		var err error
-		if selector, err = metav1.LabelSelectorAsSelector(t.Selector); err != nil {
+
+		selector, err = metav1.LabelSelectorAsSelector(t.Selector)
+		if err != nil {
 			return nil, kube.Reject("InvalidSelector", "invalid spec.target.selector: %s", err)
 		}
 	}
@@ -111,9 +113,12 @@ func ScaledCount(v *intstr.IntOrString, n, least int) (int, error) {
 	k := v.IntValue()
 	if v.Type == intstr.String {
 		var err error
-		if k, err = intstr.GetScaledValueFromIntOrPercent(v, n, false); err != nil {
+
+		k, err = intstr.GetScaledValueFromIntOrPercent(v, n, false)
+		if err != nil {
 			return 0, err
 		}
+
 		k = max(k, least)
 	}
 	if k < least {

@@ -63,9 +63,12 @@ func ClipList(all []string, n int) []string {
 	room := maxListBytes
 	for i, line := range all {
 		line = Clip(line)
-		if room -= len(line); room < 0 || i == n-1 && len(all) > n {
+
+		room -= len(line)
+		if room < 0 || i == n-1 && len(all) > n {
 			return append(out, fmt.Sprintf("and %d more", len(all)-i))
 		}
+
 		out = append(out, line)
 	}
 	return out

@@ -75,10 +75,15 @@ func (c *modeledCluster) settle() {
 	unfinished := func(z v1alpha1.InstanceResize) bool { return !lifecycle.ResizeFinished(z.Status.Phase) }
 	for round, quiet := 0, 0; quiet < 4; round++ {
 		require.Less(c, round, 600, "the sizes do not settle: %v", c.takeEvents())
-		if c.runWithinBounds(); slices.ContainsFunc(c.allResizes(), unfinished) {
+
+		c.runWithinBounds()
+		if slices.ContainsFunc(c.allResizes(), unfinished) {
 			quiet = 0
-		} else if quiet++; quiet > 1 {
-			c.after(20 * 24 * time.Hour)
+		} else {
+			quiet++
+			if quiet > 1 {
+				c.after(20 * 24 * time.Hour)
+			}
 		}
 	}
 }

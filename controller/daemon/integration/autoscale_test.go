@@ -315,9 +315,12 @@ func TestChangeWindowsDelayManualResizes(t *testing.T) {
 		z := s.resized("grow")
 		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", "2026-03-01T23:00:00+01:00")
 		require.Empty(t, s.kubelets.order)
-		if z.Spec.IgnoreWindows = emergency; !emergency {
+
+		z.Spec.IgnoreWindows = emergency
+		if !emergency {
 			s.after(10 * time.Hour)
 		}
+
 		s.update(z)
 		s.run(6)
 		require.Equal(t, v1alpha1.ResizeDone, s.resized("grow").Status.Phase)

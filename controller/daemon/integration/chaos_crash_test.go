@@ -75,9 +75,11 @@ func (w *world) arm(c *crashAt) {
 	}
 	hit := false
 	w.agents.hook = func(string, *agentpb.ApplyRequest) error {
-		if hit = c.hit(); hit && !c.after {
+		hit = c.hit()
+		if hit && !c.after {
 			return status.Error(codes.Unavailable, "connection broke")
 		}
+
 		return nil
 	}
 	w.agents.late = func(string, *agentpb.ApplyRequest) error {

@@ -230,9 +230,11 @@ func TestAPodIsDeletedOnceWhateverBecomesOfTheController(t *testing.T) {
 			w.experiment(deletes)
 			writes := 0
 			w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
-				if writes++; writes == 2 { // the one after the deletion
+				writes++
+				if writes == 2 { // the one after the deletion
 					return errCrash
 				}
+
 				return c.SubResource(sub).Patch(ctx, o, p, opts...)
 			}
 			_, err := w.r.reconcile(t.Context(), key{kindChaos, "db", "lag"})
@@ -254,9 +256,12 @@ func TestAPodIsDeletedOnceWhateverBecomesOfTheController(t *testing.T) {
 		remove := w.hooks.Delete
 		w.hooks.Delete = func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.DeleteOption) error {
 			var how client.DeleteOptions
-			if how.ApplyOptions(opts); len(how.DryRun) == 0 {
+
+			how.ApplyOptions(opts)
+			if len(how.DryRun) == 0 {
 				panic(errCrash)
 			}
+
 			return remove(ctx, c, o, opts...)
 		}
 		require.Panics(t, func() { w.chaos("lag") })

@@ -83,10 +83,13 @@ func TestFourEyesWorkflow(t *testing.T) {
 		w.submit(test.requester, nil, w.payday())
 		o, _ := w.march()
 		changeAs(w, test.approver, o, func(o *v1alpha1.ChaosWorkflow) { o.Spec.Approved = []string{"look"} })
-		if o, _ = w.march(); o.Status.Phase == v1alpha1.WorkflowWaiting {
+
+		o, _ = w.march()
+		if o.Status.Phase == v1alpha1.WorkflowWaiting {
 			w.after(24 * time.Hour)
 			w.march()
 		}
+
 		e := w.born()["payday.go.slow"]
 		e.UID, e.CreationTimestamp = experimentUID, metav1.NewTime(w.clock)
 		w.update(e)

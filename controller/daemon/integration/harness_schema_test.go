@@ -33,7 +33,9 @@ var statusSchemas = sync.OnceValues(func() (map[string]validation.SchemaValidato
 		if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(&v1, &status, nil); err != nil {
 			return nil, err
 		}
-		if all["*v1alpha1."+crd.Spec.Names.Kind], _, err = validation.NewSchemaValidator(&status); err != nil {
+
+		all["*v1alpha1."+crd.Spec.Names.Kind], _, err = validation.NewSchemaValidator(&status)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -497,7 +497,8 @@ func (a *fakeAgents) fit(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.ApplyRe
 	}
 	done := r.GetDryRun()
 	if !done {
-		if n.slow--; n.slow < 0 {
+		n.slow--
+		if n.slow < 0 {
 			done = true
 			if f.CacheBytes != nil {
 				n.cache = f.GetCacheBytes()

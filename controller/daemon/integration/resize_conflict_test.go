@@ -150,7 +150,9 @@ func TestAFormerLeaderThatWakesChangesNoSize(t *testing.T) {
 	frozen := false
 	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
 		var po client.SubResourcePatchOptions
-		if po.ApplyOptions(opts); sub == "resize" && len(po.DryRun) == 0 && !frozen {
+
+		po.ApplyOptions(opts)
+		if sub == "resize" && len(po.DryRun) == 0 && !frozen {
 			frozen = true
 			former := w.r
 			w.fresh()
@@ -159,6 +161,7 @@ func TestAFormerLeaderThatWakesChangesNoSize(t *testing.T) {
 			require.Equal(t, v1alpha1.ResizeRolledBack, w.resizeAll().Status.Phase)
 			w.r = former
 		}
+
 		return patch(ctx, c, sub, o, p, opts...)
 	}
 	w.newResize()

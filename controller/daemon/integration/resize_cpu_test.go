@@ -200,9 +200,12 @@ func TestLostAgentResponseIsNotAnExternalChange(t *testing.T) {
 				if r.GetSize() == nil || r.GetDryRun() {
 					return nil
 				}
-				if asked++; asked != n {
+
+				asked++
+				if asked != n {
 					return nil
 				}
+
 				node.err = &fleet.Error{Node: "n1", Reason: fleet.Unreachable}
 				return status.Error(codes.Unavailable, "connection lost")
 			}
@@ -210,7 +213,8 @@ func TestLostAgentResponseIsNotAnExternalChange(t *testing.T) {
 			for lost := time.Duration(0); !lifecycle.ResizeFinished(w.resized("grow").Status.Phase); w.after(time.Second) {
 				w.resizeTurn("grow")
 				if node.err != nil {
-					if lost += time.Second; lost > away {
+					lost += time.Second
+					if lost > away {
 						node.err = nil
 					}
 				}

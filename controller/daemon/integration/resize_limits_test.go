@@ -29,9 +29,12 @@ func TestDecimalMemoryIsVerifiedWith64KPages(t *testing.T) {
 func TestCPUResizeIsRejectedWithoutACPUQuota(t *testing.T) {
 	for _, agents := range []bool{false, true} {
 		w := newWorld(t)
-		if newKubelets(w); agents {
+
+		newKubelets(w)
+		if agents {
 			resizeByAgents(w)
 		}
+
 		w.cgroupOf("n1").CpuMillicores = 0
 		w.newResize(cpu("2"), resizeDryRun)
 		z := w.resizeAll()

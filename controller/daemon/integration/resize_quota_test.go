@@ -155,9 +155,12 @@ func TestUnreadableQuotasPreventOnlyGrowthByAgents(t *testing.T) {
 		phase  v1alpha1.ResizePhase
 	}{{true, "2Gi", v1alpha1.ResizeRefused}, {true, "512Mi", v1alpha1.ResizeDryRun}, {false, "2Gi", v1alpha1.ResizeDryRun}} {
 		w := newWorld(t)
-		if newKubelets(w); c.agents {
+
+		newKubelets(w)
+		if c.agents {
 			resizeByAgents(w)
 		}
+
 		w.hooks.List = func(ctx context.Context, cl client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 			switch list.(type) {
 			case *corev1.ResourceQuotaList, *corev1.LimitRangeList:
@@ -174,9 +177,12 @@ func TestUnreadableQuotasPreventOnlyGrowthByAgents(t *testing.T) {
 func TestNodePoolCanForbidAboveRed(t *testing.T) {
 	for _, agents := range []bool{false, true} {
 		w := newWorld(t)
-		if newKubelets(w); agents {
+
+		newKubelets(w)
+		if agents {
 			resizeByAgents(w)
 		}
+
 		pooled(w, func(p *v1alpha1.NodePool) { p.Spec.ForbidAboveRed = true })
 		most := int64(1500 << 20)
 		aboveRed := func(z *v1alpha1.InstanceResize) { z.Spec.AboveRed = true }

@@ -60,9 +60,12 @@ func TestRequestsThatTheServerTurnsDownStay(t *testing.T) {
 		if pod != "pg-1" || dry {
 			return nil
 		}
-		if asked++; asked < 3 { // its new limit, and its former one
+
+		asked++
+		if asked < 3 { // its new limit, and its former one
 			return nil
 		}
+
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, pod, errors.New("exceeded quota"))
 	}
 	w.newResize(shrinking)
@@ -81,9 +84,12 @@ func TestLimitsAndRequestsChangeTogetherIfRequired(t *testing.T) {
 		if pod != "pg-1" || dry {
 			return nil
 		}
-		if asked++; asked == 2 {
+
+		asked++
+		if asked == 2 {
 			return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, pod, errors.New("memory max limit to request ratio per Container is 1"))
 		}
+
 		return nil
 	}
 	w.newResize(shrinking)

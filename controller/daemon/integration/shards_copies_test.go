@@ -159,7 +159,9 @@ func TestPrimariesWithoutSlotsDoNotVote(t *testing.T) {
 
 	for i := range shardedPods + 2 { // as with an account that may not list the slots
 		a := w.probeOf(i)
-		if a.Voters = 0; a.Role == "primary" {
+
+		a.Voters = 0
+		if a.Role == "primary" {
 			a.Copy, a.Votes = string(v1alpha1.CopyCurrent), nil
 		}
 	}

@@ -88,9 +88,12 @@ func TestNodeLossesDuringResizesAndDrills(t *testing.T) {
 func newNodeLosses(t *testing.T, seed uint64, seen map[string]int) *nodeLosses {
 	s := &nodeLosses{world: shardedWorld(t), draw: rand.New(rand.NewPCG(seed, 0)), primary: [...]int{0, 1, 2}, seen: seen}
 	newKubelets(s.world)
-	if s.keepsQuorum = seed%2 == 0; !s.keepsQuorum {
+
+	s.keepsQuorum = seed%2 == 0
+	if !s.keepsQuorum {
 		mayHitTwo(s.world)
 	}
+
 	for i := range newPrimaries {
 		s.addMember(shardedPods + i)
 	}

@@ -54,7 +54,9 @@ func openBucket(where string) (*Archive, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the system's CA certificates: %w", err)
 		}
-		if transport.TLSClientConfig.RootCAs, err = rootCAs(system); err != nil {
+
+		transport.TLSClientConfig.RootCAs, err = rootCAs(system)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -109,7 +109,9 @@ func (h *history) failed(pod string, now time.Duration, err error) {
 	defer h.mu.Unlock()
 	s := h.instances[pod]
 	s.probed, s.err, s.writable, s.current = true, err, false, false
-	if s.down = errors.Is(err, errNotServing) || errors.Is(err, syscall.ECONNREFUSED); s.down {
+
+	s.down = errors.Is(err, errNotServing) || errors.Is(err, syscall.ECONNREFUSED)
+	if s.down {
 		s.answered = now
 	}
 }

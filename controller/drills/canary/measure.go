@@ -125,7 +125,8 @@ func (r *run) checkAccess(ctx context.Context) error {
 			}
 		}
 		var err error
-		switch r.durability, err = s.durability(ctx); {
+		r.durability, err = s.durability(ctx)
+		switch {
 		case errors.Is(err, errDenied):
 			r.durability = durability{v1alpha1.ReplicationUnknown, "the login may not read the settings; see deploy/canary"}
 		case err != nil:

@@ -72,15 +72,21 @@ func openMongoDB(ctx context.Context, l *login, dial dialFunc) (session, error) 
 	if l.username != "" {
 		o.SetAuth(options.Credential{AuthSource: "admin", Username: l.username, Password: l.password})
 	}
-	if s.client, err = mongo.Connect(o); err != nil {
+
+	s.client, err = mongo.Connect(o)
+	if err != nil {
 		conn.Close()
 		return nil, err
 	}
+
 	s.collection = s.client.Database(l.database).Collection(table)
-	if s.greeting, err = s.hello(ctx); err != nil {
+
+	s.greeting, err = s.hello(ctx)
+	if err != nil {
 		s.close()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -143,10 +149,13 @@ func (s *mongoDB) probe(ctx context.Context, key int64) (r probeResult, err erro
 	}
 	h, err := s.hello(ctx)
 	r.latest, r.multiPrimary = last.Key.Number, h.Msg == "isdbgrid"
-	if r.writable = h.Writable && !r.multiPrimary; r.writable {
+
+	r.writable = h.Writable && !r.multiPrimary
+	if r.writable {
 		_, err = s.collection.UpdateByID(ctx, mongoKey{s.experiment, key}, bson.M{"$inc": bson.M{"probes": 1}},
 			options.UpdateOne().SetUpsert(true))
 	}
+
 	return r, mongoError(err)
 }
 

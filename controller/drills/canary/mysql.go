@@ -33,10 +33,13 @@ func openMySQL(ctx context.Context, l *login, dial dialFunc) (session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.atLogin, err = s.settings(ctx); err != nil {
+
+	s.atLogin, err = s.settings(ctx)
+	if err != nil {
 		s.close()
 		return nil, err
 	}
+
 	return s, nil
 }
 
@@ -52,10 +55,13 @@ func connectMySQL(ctx context.Context, l *login, dial dialFunc) (*mySQL, error) 
 		return nil, err
 	}
 	s := &mySQL{db: sql.OpenDB(connector), experiment: l.experiment}
-	if s.conn, err = s.db.Conn(ctx); err == nil {
+
+	s.conn, err = s.db.Conn(ctx)
+	if err == nil {
 		err = s.conn.QueryRowContext(ctx, "SELECT CONCAT_WS(' ', @@hostname, @@port, @@server_id), "+
 			"@@version LIKE '%MariaDB%'").Scan(&s.id, &s.mariaDB)
 	}
+
 	if err != nil {
 		s.close()
 		return nil, mysqlError(err)

@@ -14,9 +14,12 @@ func (s *mySQL) probe(ctx context.Context, key int64) (r probeResult, err error)
 		return r, err
 	}
 	r.multiPrimary = settings.multiPrimary()
-	if r.latest, err = s.latest(ctx); err != nil {
+
+	r.latest, err = s.latest(ctx)
+	if err != nil {
 		return r, err
 	}
+
 	// Read-only servers are checked too, so that a missing privilege shows before a failover.
 	role := s.checkRole(ctx, settings)
 	stopped := errors.Is(role, errStoppedReplica)

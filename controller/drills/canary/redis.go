@@ -125,9 +125,12 @@ func (s *redisSession) probe(ctx context.Context, key int64) (r probeResult, err
 		r.latest = length*8 - 1 - int64(bits.TrailingZeros8(last[0]))
 	}
 	role, err := s.info(ctx, "replication", "role")
-	if r.writable = role == "master"; r.writable {
+
+	r.writable = role == "master"
+	if r.writable {
 		_, err = s.do(ctx, "SET", s.key+":probe", key)
 	}
+
 	return r, err
 }
 

@@ -38,9 +38,12 @@ func (c *canary) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*rou
 	}
 	r := &route{policy: policy, sentinelMaster: spec.SentinelMaster, lookup: c.lookup}
 	var err error
-	if r.engine, err = engineOf(policy.Spec.Engine); err != nil {
+
+	r.engine, err = engineOf(policy.Spec.Engine)
+	if err != nil {
 		return nil, err
 	}
+
 	switch engine := policy.Spec.Engine; {
 	case !policy.Spec.Chaos.Allow:
 		return nil, fmt.Errorf("policy %q does not allow experiments: set spec.chaos.allow", policy.Name)
@@ -50,9 +53,12 @@ func (c *canary) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*rou
 	if err := c.get(ctx, "Secret", e.Namespace, spec.SecretRef.Name, secret); err != nil {
 		return nil, err
 	}
-	if r.login, err = newLogin(e, secret); err != nil {
+
+	r.login, err = newLogin(e, secret)
+	if err != nil {
 		return nil, err
 	}
+
 	if err := c.get(ctx, "Service", e.Namespace, spec.Service, service); err != nil {
 		return nil, err
 	}
@@ -121,7 +127,9 @@ func (r *route) setAddress(b backends) {
 		r.instancePort = b.targetPort
 	}
 	r.service = hostPort(b.service.Spec.ClusterIP, b.port)
-	if r.headless = b.service.Spec.ClusterIP == corev1.ClusterIPNone; r.headless {
+
+	r.headless = b.service.Spec.ClusterIP == corev1.ClusterIPNone
+	if r.headless {
 		r.service = hostPort(b.service.Name+"."+b.service.Namespace+".svc", containerPort(&b.pods[0], b.targetPort))
 	}
 }

@@ -42,7 +42,8 @@ func summarize(status *v1alpha1.CanaryStatus, l *ledger, h *history, fault injec
 	}
 	status.Latency = l.latency(from, fault.span)
 	if !h.multiPrimary {
-		if status.SplitBrain = h.splitBrain(l, fault); status.SplitBrain == nil {
+		status.SplitBrain = h.splitBrain(l, fault)
+		if status.SplitBrain == nil {
 			addNote(status, "split brain is unknown, because no instance accepted a direct write: "+
 				"allow the canary to connect to the pods")
 		}
@@ -94,9 +95,11 @@ func (l *ledger) countWrites(status *v1alpha1.CanaryStatus, from time.Duration, 
 				lost = append(lost, a.done)
 			}
 		case a.outcome == unanswered && a.sent >= from:
-			if unknown.Count++; unknown.Count > maxUnknownWrites {
+			unknown.Count++
+			if unknown.Count > maxUnknownWrites {
 				continue
 			}
+
 			w := v1alpha1.UnknownWrite{Number: number, SentAt: l.time(a.sent)}
 			if present != nil {
 				w.Committed = new(present[number])

@@ -96,9 +96,12 @@ func (r *route) open(ctx context.Context, notify func(loginEvent)) (session, err
 	}
 	s.close()
 	notify(redirected)
-	if address, err = r.resolve(ctx, other.redirect(), true); err != nil {
+
+	address, err = r.resolve(ctx, other.redirect(), true)
+	if err != nil {
 		return nil, err
 	}
+
 	return r.logIn(ctx, address, notify)
 }
 
@@ -111,7 +114,8 @@ func (r *route) resolve(ctx context.Context, address string, forLogin bool) (str
 	}
 	ips := []string{host}
 	if net.ParseIP(host) == nil {
-		if ips, err = r.lookup(ctx, host); err != nil {
+		ips, err = r.lookup(ctx, host)
+		if err != nil {
 			return "", err
 		}
 	}

@@ -17,7 +17,8 @@ func (r *route) openSentinel(ctx context.Context, first func(*redisSession) erro
 	address := r.service
 	var err error
 	if r.headless {
-		if address, err = r.resolve(ctx, address, false); err != nil {
+		address, err = r.resolve(ctx, address, false)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -67,9 +68,12 @@ func (r *route) findMaster(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("the Sentinel announces the invalid address %q", address)
 	}
-	if address, err = r.resolve(ctx, address, true); err == nil {
+
+	address, err = r.resolve(ctx, address, true)
+	if err == nil {
 		r.announcedPort.Store(int32(port))
 	}
+
 	return address, err
 }
 

@@ -216,9 +216,12 @@ func (w *writer) send(ctx context.Context, s session) bool {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.burst.release(s)
-		if w.inFlight[server]--; w.inFlight[server] == 0 {
+
+		w.inFlight[server]--
+		if w.inFlight[server] == 0 {
 			delete(w.inFlight, server)
 		}
+
 		if err != nil || len(w.idle) >= maxWritesPerServer {
 			w.workers.Go(s.close)
 		} else {

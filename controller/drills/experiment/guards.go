@@ -206,10 +206,14 @@ func (gm *guardMonitor) watch(ctx context.Context, t *run) bool {
 			v.Broken = err.Error() // only a manually edited status causes this
 		}
 		heard[g.Pod] = v.Heard
-		if g.Worst = guard.Worst(g, v.Worst); g.Worst != "" {
+
+		g.Worst = guard.Worst(g, v.Worst)
+		if g.Worst != "" {
 			measured++
 		}
-		if g.Broken = v.Broken != ""; g.Broken {
+
+		g.Broken = v.Broken != ""
+		if g.Broken {
 			broken = append(broken, fmt.Sprintf("pod %q: %s", g.Pod, v.Broken))
 		}
 	}

@@ -43,9 +43,12 @@ func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m i
 	switch {
 	case t.PeerPods != nil:
 		var s labels.Selector
-		if s, err = metav1.LabelSelectorAsSelector(t.PeerPods); err != nil {
+
+		s, err = metav1.LabelSelectorAsSelector(t.PeerPods)
+		if err != nil {
 			return nil, kube.Reject("InvalidSelector", "invalid peerPods: %s", err), nil
 		}
+
 		if s.Empty() {
 			return nil, kube.Reject("InvalidSelector", "invalid peerPods: the selector must specify at least one label"), nil
 		}

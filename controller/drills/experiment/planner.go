@@ -87,9 +87,12 @@ func (pl *Planner) plan(ctx context.Context, e *v1alpha1.ChaosExperiment) (*reso
 	if no, err := pl.budget.CheckSurvival(ctx, e, &plan.Claim); no != nil || err != nil {
 		return nil, no, err
 	}
-	if no = pl.dryRun(ctx, e, plan); no == nil {
+
+	no = pl.dryRun(ctx, e, plan)
+	if no == nil {
 		no = pl.setGuards(ctx, e, plan)
 	}
+
 	if no == nil {
 		no = pl.setMetrics(ctx, e, plan)
 	}
@@ -118,15 +121,21 @@ func (pl *Planner) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*r
 	if risk, err := pl.budget.CheckRisks(ctx, e, &plan.Claim); risk != nil || err != nil {
 		return nil, risk, err
 	}
-	if no = cmp.Or(no, inventory.CheckRolesAgree(own, chosen)); no != nil {
+
+	no = cmp.Or(no, inventory.CheckRolesAgree(own, chosen))
+	if no != nil {
 		return nil, no, nil
 	}
+
 	if peers := faultspec.Peers(&e.Spec.Fault); peers != "" {
 		plan.fault += " " + peers
 	}
-	if plan.Members, err = pl.inventory.WithFailed(ctx, p, own); err != nil {
+
+	plan.Members, err = pl.inventory.WithFailed(ctx, p, own)
+	if err != nil {
 		return nil, nil, err
 	}
+
 	if no, err := pl.budget.CheckClusters(ctx, pl.kube, e, &plan.Claim); no != nil || err != nil {
 		return nil, no, err
 	}
@@ -155,9 +164,12 @@ func (pl *Planner) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*r
 	if no := inventory.CheckRoleVerified(p, own, chosen, e.Spec.Target.Role); no != nil {
 		return nil, no, nil
 	}
-	if plan.canaryShard, no = canaryShard(e, p, own, chosen); no != nil {
+
+	plan.canaryShard, no = canaryShard(e, p, own, chosen)
+	if no != nil {
 		return nil, no, nil
 	}
+
 	return plan, nil, nil
 }
 
@@ -290,9 +302,12 @@ func (pl *Planner) ValidateDeferred(ctx context.Context, e *v1alpha1.ChaosExperi
 	if no != nil || err != nil {
 		return no, err
 	}
-	if no = checkPolicy(e, p); no != nil {
+
+	no = checkPolicy(e, p)
+	if no != nil {
 		return no, nil
 	}
+
 	if lifecycle.NodeFault(&e.Spec.Fault) && !p.Spec.Chaos.AllowNode {
 		return kube.Reject("NotAllowed", "policy %q does not allow node faults: set spec.chaos.allowNode in the policy", p.Name), nil
 	}
@@ -300,15 +315,21 @@ func (pl *Planner) ValidateDeferred(ctx context.Context, e *v1alpha1.ChaosExperi
 	if err != nil {
 		return nil, err
 	}
-	if no, err = disruption.CheckAllowed(&c, e, p); no != nil || err != nil {
+
+	no, err = disruption.CheckAllowed(&c, e, p)
+	if no != nil || err != nil {
 		return no, err
 	}
+
 	possible := slices.DeleteFunc(slices.Clone(own), func(m inventory.Member) bool {
 		return !inventory.InTarget(m, e.Spec.Target.Cluster, "", e.Spec.Target.Pods)
 	})
-	if no, err = pl.budget.CheckRisks(ctx, e, &disruption.Claim{Policy: p, Selected: possible}); no != nil || err != nil {
+
+	no, err = pl.budget.CheckRisks(ctx, e, &disruption.Claim{Policy: p, Selected: possible})
+	if no != nil || err != nil {
 		return no, err
 	}
+
 	// Members usually share a template, so one that is running stands for all.
 	running := slices.DeleteFunc(possible, func(m inventory.Member) bool {
 		_, missing := pl.inventory.InstanceOf(p, m)
@@ -336,7 +357,9 @@ func (pl *Planner) checkAnyCapable(e *v1alpha1.ChaosExperiment, p *v1alpha1.Data
 		if unknown != nil {
 			return nil
 		}
-		if no = checkCapable(in, m, kind); no == nil {
+
+		no = checkCapable(in, m, kind)
+		if no == nil {
 			return nil
 		}
 	}
@@ -351,9 +374,12 @@ func (pl *Planner) recheckPending(ctx context.Context, t *run) {
 	if t.checked || t.ending() || !slices.ContainsFunc(t.targets(), pending) {
 		return
 	}
-	if t.blocked = pl.recheck(ctx, t); t.blocked == nil && t.starting() {
+
+	t.blocked = pl.recheck(ctx, t)
+	if t.blocked == nil && t.starting() {
 		t.blocked = checkRequested(t.e)
 	}
+
 	if t.blocked != nil && !t.blocked.Transient && t.starting() {
 		t.setActive(metav1.ConditionFalse, reasonStartFailed, t.blocked.Message)
 	}
@@ -381,7 +407,8 @@ func (pl *Planner) recheck(ctx context.Context, t *run) *kube.Rejection {
 		no = pl.checkMembership(ctx, t, own)
 	}
 	if no == nil {
-		if _, no, err = pl.budget.CheckRules(ctx, t.e, p); err != nil {
+		_, no, err = pl.budget.CheckRules(ctx, t.e, p)
+		if err != nil {
 			return unread(err)
 		}
 	}
@@ -389,9 +416,12 @@ func (pl *Planner) recheck(ctx context.Context, t *run) *kube.Rejection {
 		return no
 	}
 	plan := &disruption.Claim{Policy: p}
-	if plan.Members, err = pl.inventory.WithFailed(ctx, p, own); err != nil {
+
+	plan.Members, err = pl.inventory.WithFailed(ctx, p, own)
+	if err != nil {
 		return unread(err)
 	}
+
 	for _, m := range own {
 		if slices.ContainsFunc(t.targets(), func(x v1alpha1.ChaosTargetStatus) bool { return x.UID == string(m.Pod.UID) }) {
 			plan.Selected = append(plan.Selected, m)
@@ -409,9 +439,12 @@ func (pl *Planner) recheck(ctx context.Context, t *run) *kube.Rejection {
 	if no := inventory.CheckStillReplica(t.e, t.targets(), plan.Selected); no != nil {
 		return no
 	}
-	if no, err = pl.budget.CheckClusters(ctx, pl.kube, t.e, plan); err != nil {
+
+	no, err = pl.budget.CheckClusters(ctx, pl.kube, t.e, plan)
+	if err != nil {
 		return unread(err)
 	}
+
 	return no
 }
 

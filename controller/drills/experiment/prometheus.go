@@ -116,9 +116,12 @@ type metricLimit struct {
 func limitOf(m *v1alpha1.MetricGuard) (metricLimit, error) {
 	l := metricLimit{isMin: m.Min != "", window: guard.MinWindow}
 	var err error
-	if l.bound, err = strconv.ParseFloat(cmp.Or(m.Min, m.Max), 64); err != nil {
+
+	l.bound, err = strconv.ParseFloat(cmp.Or(m.Min, m.Max), 64)
+	if err != nil {
 		return l, fmt.Errorf("the limit %q is not a number", cmp.Or(m.Min, m.Max))
 	}
+
 	if m.For != nil {
 		l.window, err = m.For.Parse()
 	}
@@ -204,9 +207,11 @@ func (gm *guardMonitor) watchMetrics(ctx context.Context, t *run, heard map[stri
 			continue
 		}
 		if errs[i] != nil {
-			if m.Broken = t.now.Sub(heard[about]) >= guard.MaxSilence; m.Broken {
+			m.Broken = t.now.Sub(heard[about]) >= guard.MaxSilence
+			if m.Broken {
 				broken = append(broken, fmt.Sprintf("%s was unavailable for %v: %s", about, guard.MaxSilence, errs[i]))
 			}
+
 			continue
 		}
 		heard[about] = t.now

@@ -336,7 +336,8 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 	if r.planner.watchBlastRadius(ctx, t) || r.guards.watch(ctx, t) {
 		// Record the reason before stopping the fault. If the write fails, the fault is still stopped,
 		// and the next reconciliation finds the same violation.
-		if unwritten = r.update(ctx, e, t.e); unwritten == nil {
+		unwritten = r.update(ctx, e, t.e)
+		if unwritten == nil {
 			t.before, t.e = e.DeepCopy(), e.DeepCopy()
 			if c := lifecycle.WiderOutage(e); c != nil {
 				r.kube.Events.Eventf(e, nil, corev1.EventTypeWarning, c.Reason, "Stop", "%s", c.Message)

@@ -139,10 +139,13 @@ func (b *siteBoundary) peersOf(m inventory.Member, own []inventory.Member) ([]st
 		}
 	}
 	slices.Sort(peers)
-	if peers = slices.Compact(peers); len(peers) > maxPeers {
+
+	peers = slices.Compact(peers)
+	if len(peers) > maxPeers {
 		return nil, kube.Reject("TooManyPeers", "pod %q has %d peer addresses outside site %s, but a fault supports at most %d: "+
 			"use otherSites Instances, or list the other sites' networks in peers", m.Pod.Name, len(peers), b.site, maxPeers)
 	}
+
 	return peers, nil
 }
 

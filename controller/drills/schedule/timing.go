@@ -29,7 +29,8 @@ func dueTime(s *v1alpha1.ChaosSchedule, now time.Time) (due, next time.Time, err
 	}
 	late := faultspec.LateStart
 	if s.Spec.StartingDeadline != nil {
-		if late, err = s.Spec.StartingDeadline.Parse(); err != nil {
+		late, err = s.Spec.StartingDeadline.Parse()
+		if err != nil {
 			return due, next, fmt.Errorf("startingDeadline: %w", err)
 		}
 	}

@@ -49,12 +49,14 @@ func (pl *Planner) Validate(ctx context.Context, w *v1alpha1.ChaosWorkflow) (*ku
 			return nil, err
 		}
 		if no == nil {
-			if no, err = pl.experiments.ValidateDeferred(ctx, e); err != nil {
+			no, err = pl.experiments.ValidateDeferred(ctx, e)
+			if err != nil {
 				return nil, err
 			}
 		}
 		if no == nil {
-			if no, err = pl.experiments.CheckCanary(ctx, e); err != nil {
+			no, err = pl.experiments.CheckCanary(ctx, e)
+			if err != nil {
 				return nil, err
 			}
 		}

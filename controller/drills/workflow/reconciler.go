@@ -110,7 +110,8 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 	st.ObservedGeneration = w.Generation
 	no := cmp.Or(kube.CheckOriginal(w), validateRecord(w))
 	if no == nil {
-		if no, err = r.checkOverdue(ctx, w); err != nil {
+		no, err = r.checkOverdue(ctx, w)
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -185,12 +186,17 @@ func (r *Reconciler) admitStep(ctx context.Context, w *v1alpha1.ChaosWorkflow, s
 	if err != nil {
 		return nil, 0, err
 	}
-	if no, err = r.gate.CheckGroupSize(ctx, len(all)); no != nil || err != nil {
+
+	no, err = r.gate.CheckGroupSize(ctx, len(all))
+	if no != nil || err != nil {
 		return no, 0, err
 	}
-	if no, err = r.gate.AdmitStep(ctx, all, r.planner.experiments.Claim); no == nil || err != nil {
+
+	no, err = r.gate.AdmitStep(ctx, all, r.planner.experiments.Claim)
+	if no == nil || err != nil {
 		return nil, 0, err
 	}
+
 	if since == nil {
 		since = kube.MicroTime(r.now())
 		if c := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.WorkflowComplete); c != nil && strings.HasPrefix(c.Message, waitingStep(step)) {

@@ -290,7 +290,8 @@ func (sr *stepRunner) unsettled(ctx context.Context, namespace string, s *v1alph
 	}
 	most := time.Duration(-1)
 	if s.MaxReplicationDelay != nil {
-		if most, err = s.MaxReplicationDelay.Parse(); err != nil {
+		most, err = s.MaxReplicationDelay.Parse()
+		if err != nil {
 			return err.Error(), nil
 		}
 	}

@@ -100,9 +100,12 @@ func addShardState(d *query.Database, s storedShard) {
 		i, d.Shards = len(d.Shards), append(d.Shards, sumShard(s.Name, nil, d.From, d.To))
 	}
 	shard := &d.Shards[i]
-	if shard.State = string(s.State); in == nil {
+
+	shard.State = string(s.State)
+	if in == nil {
 		return
 	}
+
 	if d.Live {
 		shard.Severity = in.Severity
 	}

@@ -34,9 +34,12 @@ func (a *historyAgents) Diagnose(ctx context.Context, node string, r *agentpb.Di
 	for _, s := range reply.Steps {
 		s.Errors, s.Unread, s.Mean = 10, &agentpb.Unread{}, durationpb.New(a.mean(node))
 	}
-	if reply.Detail = r.Digest != ""; reply.Detail {
+
+	reply.Detail = r.Digest != ""
+	if reply.Detail {
 		reply.Digests = reply.Digests[:1]
 	}
+
 	if node == "n1" {
 		at := timestamppb.New(time.Now().Add(-time.Minute))
 		reply.Explain.Changes = []*agentpb.RecordedChange{{Time: at, Kind: "role", Detail: "from replica to primary"}}
@@ -70,7 +73,9 @@ func twoShards(a *historyAgents, pods int, edit func(*v1alpha1.DatabasePolicySta
 func secondShardIs(state v1alpha1.ShardState, severity string) func(*v1alpha1.DatabasePolicyStatus) {
 	return func(st *v1alpha1.DatabasePolicyStatus) {
 		since := metav1.NewTime(time.Now().Add(-time.Minute))
-		if st.ShardStates[1].State = state; severity != "" {
+
+		st.ShardStates[1].State = state
+		if severity != "" {
 			st.Incidents = []v1alpha1.Incident{
 				{Pod: "pg-2", Node: "n2", Kind: "member-down", Severity: "critical", Title: "dead", Since: since},
 				{Pod: "pg-2", Node: "n2", Cluster: "s1", Shard: "s1", Since: since,

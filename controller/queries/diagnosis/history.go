@@ -40,9 +40,12 @@ func (s Service) periodOf(ctx context.Context, namespace string, spec v1alpha1.D
 		return p, nil
 	}
 	p.until, p.noText = cmp.Or(spec.At, new(metav1.Now())).Time, map[string]bool{}
-	if p.created, err = s.Inventory.NamespaceCreated(ctx, namespace); err != nil {
+
+	p.created, err = s.Inventory.NamespaceCreated(ctx, namespace)
+	if err != nil {
 		return p, err
 	}
+
 	p.since = slices.MaxFunc([]time.Time{p.until.Add(-window(spec)), p.created}, time.Time.Compare)
 	policies, err := s.Inventory.Policies(ctx, namespace, kube.NoCopy)
 	p.engines = map[string]state.Engine{}

@@ -75,9 +75,12 @@ func candidates(all, selected []inventory.Server) []inventory.Server {
 			others = append(others, x)
 		}
 	}
-	if own = append(own, gateways...); slices.ContainsFunc(own, inventory.Server.Gateway) {
+
+	own = append(own, gateways...)
+	if slices.ContainsFunc(own, inventory.Server.Gateway) {
 		own = append(own, others...)
 	}
+
 	return own[:min(len(own), maxServers)]
 }
 

@@ -21,9 +21,12 @@ func (s Service) Period(
 	whole := v1alpha1.DiagnosticQuerySpec{Pod: spec.Pod, WindowSeconds: historySeconds}
 	wg.Go(func() { incidents = s.incidentList(ctx, namespace, whole) })
 	r, err := s.Query(ctx, namespace, spec)
-	if wg.Wait(); err != nil {
+
+	wg.Wait()
+	if err != nil {
 		return reply, nil, err
 	}
+
 	return *r, incidents, nil
 }
 

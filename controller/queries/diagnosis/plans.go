@@ -65,7 +65,9 @@ func (s Service) comparePlans(ctx context.Context, all []inventory.Server, p per
 			return
 		}
 		f := findings[slow]
-		if own, _ = s.plan(ctx, all[at], p, f.GetDigest(), false); len(own.GetPlans()) > 0 {
+
+		own, _ = s.plan(ctx, all[at], p, f.GetDigest(), false)
+		if len(own.GetPlans()) > 0 {
 			if peer := s.peerPlan(ctx, all, all[at], p, f.GetDigest()); peer != nil {
 				f.Evidence = slices.Insert(f.Evidence, min(1, len(f.Evidence)), peer.Comparison(own.GetPlans()[0]))
 			}

@@ -141,9 +141,12 @@ func (x recordSearch) search(ctx context.Context, servers []inventory.Server, r 
 	var cuts []query.Record
 	kube.ParallelizeUpTo(concurrentSearches(r), len(servers), func(i int) {
 		reply, err := x.ask(ctx, servers[i], r)
-		if f.replies[i], f.errs[i] = reply, err; err != nil {
+
+		f.replies[i], f.errs[i] = reply, err
+		if err != nil {
 			return
 		}
+
 		mu.Lock()
 		defer mu.Unlock()
 		f.matched += reply.GetMatched()

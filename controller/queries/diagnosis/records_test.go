@@ -65,7 +65,9 @@ func (s *stores) SearchRecords(_ context.Context, node string, r *agentpb.Search
 			!strings.Contains(x.GetTraceparent(), r.GetFilter().GetTraceId()) {
 			continue
 		}
-		if reply.Matched++; len(r.GetGroupBy()) > 0 {
+
+		reply.Matched++
+		if len(r.GetGroupBy()) > 0 {
 			reply.Groups = append(reply.Groups, &agentpb.RecordGroup{
 				Keys: []string{x.GetDigest()}, Count: 1, Total: x.GetDuration(), Longest: x.GetDuration(), First: x.GetTime(), Last: x.GetTime(),
 			})
@@ -113,7 +115,8 @@ func (s *stores) search(t *testing.T, podName string, search v1alpha1.RecordSear
 func describePath(p *query.Path) string {
 	var parts []string
 	for _, s := range p.Steps {
-		if parts = append(parts, fmt.Sprint(s.Member, " ", s.Duration())); s.Probable {
+		parts = append(parts, fmt.Sprint(s.Member, " ", s.Duration()))
+		if s.Probable {
 			parts[len(parts)-1] += "?"
 		}
 	}

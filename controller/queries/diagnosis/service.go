@@ -148,9 +148,12 @@ func (s Service) fetchAll(
 		if spec.At != nil && answered && node != x.Pod.Spec.NodeName && status.Code(errs[i]) == codes.FailedPrecondition {
 			continue
 		}
-		if results[i].Name = x.Name; errs[i] != nil {
+
+		results[i].Name = x.Name
+		if errs[i] != nil {
 			results[i].Error = errorText(errs[i])
 		}
+
 		results[i].Termination = terminationOf(x, spec, p)
 		all = append(all, results[i])
 	}

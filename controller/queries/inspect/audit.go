@@ -79,16 +79,23 @@ func (a *Auditor) Audit(ctx context.Context, namespace string, spec v1alpha1.Dia
 		return nil, err
 	}
 	if name != "" {
-		if out.Undeclared = nil; len(clusters) == 0 {
+		out.Undeclared = nil
+		if len(clusters) == 0 {
 			return nil, fmt.Errorf("no DatabasePolicy or database %q was found: check the namespace and the name", name)
 		}
 	}
 	x := audit{Auditor: a, spec: spec, backups: &backups{live: a.Kube.Live, versions: a.Versions, namespace: namespace}}
-	if out.Summary = namespace == ""; out.Summary {
+
+	out.Summary = namespace == ""
+	if out.Summary {
 		x.spec.Refresh = false // one request must not make every server of the fleet work
-	} else if x.created, err = a.Inspector.Inventory.NamespaceCreated(ctx, namespace); err != nil {
-		return nil, err
+	} else {
+		x.created, err = a.Inspector.Inventory.NamespaceCreated(ctx, namespace)
+		if err != nil {
+			return nil, err
+		}
 	}
+
 	byDatabase := map[[3]string][]int{}
 	for i, c := range clusters {
 		if engine := c.policy.Spec.Engine; c.obstacle == "" && !state.Engine(engine).Gateway() {
@@ -181,7 +188,8 @@ func (x audit) fetch(ctx context.Context, c *cluster, r *reading) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	reply, err := x.Agents.Inspect(ctx, r.Pod.Spec.NodeName, request)
-	switch r.running = reply.GetRunning(); {
+	r.running = reply.GetRunning()
+	switch {
 	case err != nil:
 		r.problem = fleet.Text(err)
 	case reply.GetUnavailable() != "":

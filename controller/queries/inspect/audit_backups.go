@@ -77,7 +77,9 @@ func (b *backups) list(ctx context.Context, kind schema.GroupKind, k operators.B
 				all[x.namespace] = append(all[x.namespace], x)
 			}
 		}
-		if next = page.GetContinue(); next == "" {
+
+		next = page.GetContinue()
+		if next == "" {
 			return all, nil
 		}
 	}

@@ -31,9 +31,12 @@ func comparison(name, remedy string, peers []reading, has func(*agentpb.InspectR
 		}
 	}
 	c.Summary = fmt.Sprintf("compared %d members", len(known))
-	if c.Incomplete = unread != nil; c.Incomplete {
+
+	c.Incomplete = unread != nil
+	if c.Incomplete {
 		c.Summary += "; not read: " + join(unread)
 	}
+
 	return c, known
 }
 

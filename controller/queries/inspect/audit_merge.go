@@ -199,19 +199,26 @@ candidates:
 			}
 		}
 		item := proto.CloneOf(shortest)
-		if item.Tentative = item.Tentative || unsure != nil; len(all) > 1 {
+
+		item.Tentative = item.Tentative || unsure != nil
+		if len(all) > 1 {
 			item.Evidence += fmt.Sprintf(", on %d of %d members", seen, len(all))
 		}
+
 		out.Items, blind = append(out.Items, item), cmp.Or(unsure, blind)
 	}
 	// One complete list bounds the result. Otherwise there can be more.
 	complete := slices.ContainsFunc(all, func(v verdict) bool {
 		return !v.Incomplete && v.Omitted == 0 || v.Result == agentpb.CheckExempt
 	})
-	if out.Incomplete = !complete; out.Incomplete && blind == nil {
+
+	out.Incomplete = !complete
+	if out.Incomplete && blind == nil {
 		blind = &base
 	}
-	switch out.Conclude(nil); {
+
+	out.Conclude(nil)
+	switch {
 	case out.Result != agentpb.CheckUnknown:
 	case blind != nil && blind.Incomplete:
 		out.Summary, out.Remedy = blind.pod+": "+blind.Summary, blind.Remedy
@@ -235,9 +242,12 @@ func mergeChanges(readings []reading) (readAt, since time.Time, all []report.Aud
 		if r.reply == nil {
 			continue
 		}
-		if readAt = earlier(readAt, r.reply.GetTime().AsTime()); r.reply.Previous != nil {
+
+		readAt = earlier(readAt, r.reply.GetTime().AsTime())
+		if r.reply.Previous != nil {
 			since = earlier(since, r.reply.GetPrevious().AsTime())
 		}
+
 		for _, c := range r.reply.GetChanges() {
 			i := slices.IndexFunc(all, func(x report.AuditChange) bool {
 				return x.Text == c.Text && x.Time.Sub(c.Time.AsTime()).Abs() < together && !slices.Contains(x.Members, r.Pod.Name)

@@ -70,9 +70,12 @@ func (c *cluster) placement(name, label, field string, judge func(copies []inven
 			}
 		}
 	}
-	if out.Incomplete = gap != ""; out.Incomplete && out.Items == nil {
+
+	out.Incomplete = gap != ""
+	if out.Incomplete && out.Items == nil {
 		out.Summary, out.Remedy = gap, remedy
 	}
+
 	return out
 }
 

@@ -55,7 +55,9 @@ func unused(days ...map[string]int) agents {
 				})
 			}
 		}
-		if c.Conclude(nil); idle != nil {
+
+		c.Conclude(nil)
+		if idle != nil {
 			all[fmt.Sprint("n", i)] = &agentpb.InspectReply{
 				Time: timestamppb.New(time.Unix(2e9, 0)), Version: "15.1", Settings: map[string]string{"work_mem": "4MB"},
 				Checks: []*agentpb.CheckResult{c},

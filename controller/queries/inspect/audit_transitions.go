@@ -41,15 +41,21 @@ func (t *transitions) update(
 		t.clusters[key] = &clusterLog{results: map[string]report.CheckResult{}}
 	}
 	l := t.clusters[key]
-	if l.seen = now; spec.Refresh {
+
+	l.seen = now
+	if spec.Refresh {
 		l.previous, l.pending = l.requested, true
 	}
+
 	if final {
 		l.add(checks, now)
 	}
-	if since = l.previous; spec.ChangesSince != nil {
+
+	since = l.previous
+	if spec.ChangesSince != nil {
 		since = spec.ChangesSince.Time
 	}
+
 	for _, c := range l.changes {
 		if c.Time.After(since) {
 			changes = append(changes, c)
@@ -66,7 +72,9 @@ func (l *clusterLog) add(checks []report.AuditCheck, now time.Time) {
 		}
 		l.results[c.Name] = c.Result
 	}
-	if l.changes = l.changes[max(0, len(l.changes)-maxTransitions):]; l.pending {
+
+	l.changes = l.changes[max(0, len(l.changes)-maxTransitions):]
+	if l.pending {
 		l.requested, l.pending = now, false
 	}
 }

@@ -103,9 +103,12 @@ func (x *Inspector) collect(
 		out.MissingNodes = append(out.MissingNodes, c.missingNodes()...)
 	}
 	slices.Sort(out.MissingNodes)
-	if out.MissingNodes = slices.Compact(out.MissingNodes); policy == "" {
+
+	out.MissingNodes = slices.Compact(out.MissingNodes)
+	if policy == "" {
 		out.Undeclared = x.undeclared(s, namespace)
 	}
+
 	return out, all, nil
 }
 

@@ -129,9 +129,12 @@ func (r *Responder) answer(ctx context.Context, name types.NamespacedName) int {
 	err := r.Client.Get(ctx, name, q)
 	if err == nil && !query.Answered(q) {
 		patch := client.MergeFrom(q.DeepCopy())
-		if q.Status.Reply, err = r.reply(ctx, q); err != nil {
+
+		q.Status.Reply, err = r.reply(ctx, q)
+		if err != nil {
 			q.Status.Error = kube.Clip(err.Error())
 		}
+
 		err = r.Client.Status().Patch(ctx, q, patch)
 	}
 	if client.IgnoreNotFound(err) != nil && ctx.Err() == nil {

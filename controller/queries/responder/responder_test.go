@@ -49,9 +49,11 @@ func withResponder(t *testing.T, test func(*testing.T, client.Client)) {
 			WithInterceptorFuncs(interceptor.Funcs{Watch: func(
 				ctx context.Context, c client.WithWatch, l client.ObjectList, _ ...client.ListOption,
 			) (watch.Interface, error) {
-				if watches++; watches == 1 {
+				watches++
+				if watches == 1 {
 					return nil, errors.New("no matches for kind")
 				}
+
 				return c.Watch(ctx, l)
 			}}).Build()
 		r := Responder{

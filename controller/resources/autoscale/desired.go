@@ -155,7 +155,8 @@ func (c *cluster) followTemplate(d dimension, was, is int64) {
 			need = max(need, limit)
 		}
 	}
-	switch need = min(need, max(limit, was)); {
+	need = min(need, max(limit, was))
+	switch {
 	case !d.less(is, need):
 		want.Limit, want.Reason, want.ResetAt = nil, "", kube.MicroTime(c.now)
 		if d == memory {
@@ -236,7 +237,8 @@ func (c *cluster) templateWarning(m *member, d dimension) string {
 func sizesOf(p *v1alpha1.DatabasePolicy, clusters []*cluster) (sizes []v1alpha1.ClusterSize) {
 	present := map[string]bool{}
 	for _, c := range clusters {
-		if present[c.name] = true; c.name != "" {
+		present[c.name] = true
+		if c.name != "" {
 			sizes = append(sizes, c.size)
 		}
 	}

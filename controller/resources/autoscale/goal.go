@@ -84,9 +84,11 @@ func (c *cluster) goals(d dimension) []*goal {
 		}
 		behind := follows && d.less(g.current, desired.Wanted)
 		if lower.Wanted > 0 && d.less(lower.Wanted, g.current) && !behind {
-			if g.Demand, g.obstacle = lower, nil; g.measured.Reason == lower.Reason {
+			g.Demand, g.obstacle = lower, nil
+			if g.measured.Reason == lower.Reason {
 				g.Evidence = g.measured.Evidence
 			}
+
 			continue
 		}
 		if !c.minimumWaits(g) {
@@ -174,7 +176,9 @@ func (c *cluster) measuredGoals(d dimension, high int64) (goals []*goal, largest
 		default:
 			g.Wanted = min(g.measured.Wanted, high)
 		}
-		if goals = append(goals, g); largest == nil || g.current > largest.current {
+
+		goals = append(goals, g)
+		if largest == nil || g.current > largest.current {
 			largest = g
 		}
 	}

@@ -37,7 +37,8 @@ func (r *Reconciler) downContainer(ctx context.Context, p *v1alpha1.DatabasePoli
 	}
 	pod := m.Pod
 	if len(pod.Spec.Containers) == 0 { // the cache omits those of a ready pod
-		if pod = new(corev1.Pod); r.kube.Live.Get(ctx, client.ObjectKeyFromObject(m.Pod), pod) != nil || pod.UID != m.Pod.UID {
+		pod = new(corev1.Pod)
+		if r.kube.Live.Get(ctx, client.ObjectKeyFromObject(m.Pod), pod) != nil || pod.UID != m.Pod.UID {
 			return nil
 		}
 	}
@@ -60,9 +61,12 @@ func (c *cluster) killedAtLimit(m *member) bool {
 // a kill. A small growth does not if the agent asked for it, because that request may be older than the kill.
 func (c *cluster) limitAtExit(m *member) (limit int64, settled bool) {
 	s, current := kube.ContainerStatus(m.Pod, m.container()), c.sizeOf(m, memory)
-	if limit = current; kube.LastExit(s) == nil {
+
+	limit = current
+	if kube.LastExit(s) == nil {
 		return limit, false
 	}
+
 	at := kube.LastExit(s).FinishedAt.Time
 	for z, x := range c.resizes.of(memory).targets(m) {
 		from, to := memory.of(x.From), memory.of(&z.Spec.Resources)
@@ -115,9 +119,12 @@ func (r *Reconciler) nodeLackedMemory(ctx context.Context, m *member) bool {
 // measured returns what a member's own state calls for, and its current limit if that is known.
 func (c *cluster) measured(m *member, d dimension) (need state.Demand, current int64) {
 	report := m.instance.GetAutoscale()
-	if need = m.demand(pick(d, report.GetCpu(), report.GetMemory())); need.Reason.HidesSize() && m.down == nil {
+
+	need = m.demand(pick(d, report.GetCpu(), report.GetMemory()))
+	if need.Reason.HidesSize() && m.down == nil {
 		return need, 0
 	}
+
 	current = c.sizeOf(m, d)
 	if d == memory && m.killed && current > 0 {
 		// A kill does not show how much was missing, unless the cluster is known to need more.

@@ -110,9 +110,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		r.memos.Delete(name)
 		return 0, err
 	}
-	if p.resizes, err = resizesOf(ctx, r.kube, p.policy); err != nil {
+
+	p.resizes, err = resizesOf(ctx, r.kube, p.policy)
+	if err != nil {
 		return 0, err
 	}
+
 	errs := []error{p.abortUnwanted(ctx)}
 	if !Configured(p.policy) {
 		if err := p.forgetSizes(ctx, r.memoOf(name)); err != nil {

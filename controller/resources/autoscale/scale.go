@@ -181,8 +181,11 @@ func (p *pass) start(ctx context.Context, c *cluster, g *goal, size int64, pods 
 				return no
 			}
 			size = no.Fits
-		} else if size = g.halfway(size); !estimate && g.down == nil || size == 0 || no.Transient || no.Busy {
-			return no
+		} else {
+			size = g.halfway(size)
+			if !estimate && g.down == nil || size == 0 || no.Transient || no.Busy {
+				return no
+			}
 		}
 		z = c.newResize(g, size, pods)
 	}

@@ -101,9 +101,12 @@ func (h *host) bestDeparture(all []*host) *departure {
 	for _, in := range h.instances {
 		d := &departure{in: in}
 		var ok bool
-		if d.size, ok = limits(in); !ok {
+
+		d.size, ok = limits(in)
+		if !ok {
 			continue
 		}
+
 		for _, to := range all {
 			if to != h && to.canAccept(in, d.size) && (d.to == nil || to.share(1, 0) < d.to.share(1, 0)) {
 				d.to = to

@@ -56,7 +56,8 @@ func (t *statusBuilder) concludeIsolation() (pending bool) {
 	}
 	status, reason := metav1.ConditionFalse, "NotInForce"
 	message := fmt.Sprintf("the agents on %d of %d nodes have applied spec.isolation", t.isolated, st.Nodes)
-	switch pending = t.isolated < st.Nodes; {
+	pending = t.isolated < st.Nodes
+	switch {
 	case len(t.unenforced) > 0:
 		reason, message = "NotEnforced", message+", except: "+strings.Join(kube.ClipList(t.unenforced, 8), "; ")
 	case pending:

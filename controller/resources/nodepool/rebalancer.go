@@ -184,13 +184,17 @@ func (rb *rebalancer) startOne(ctx context.Context, t *statusBuilder) (began *v1
 		case asked < maxAttempts:
 			// Check against the cache first, which is cheap. AdmitMove repeats the check against the API
 			// server.
-			if why, err = rb.gate.MoveBlocker(ctx, rb.kube, m.in); err != nil {
+			why, err = rb.gate.MoveBlocker(ctx, rb.kube, m.in)
+			if err != nil {
 				return nil, nil, err
 			}
+
 			if why == "" {
 				asked++
 				start := func(ctx context.Context) string { return rb.start(ctx, t, m) }
-				if why, err = rb.gate.AdmitMove(ctx, t.p.Name, m.in, start); err != nil {
+
+				why, err = rb.gate.AdmitMove(ctx, t.p.Name, m.in, start)
+				if err != nil {
 					return nil, nil, err
 				}
 			}

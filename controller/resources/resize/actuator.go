@@ -102,7 +102,8 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 		// Other pods may have used the capacity since the dry run.
 		var no *kube.Rejection
 		if !down {
-			if no = ac.capacity.check(ctx, z, x, want); no == nil {
+			no = ac.capacity.check(ctx, z, x, want)
+			if no == nil {
 				no = ac.capacity.reserveGrowth(ctx, z, x, want)
 			}
 		}
@@ -357,8 +358,11 @@ func (ac *actuator) keepCaches(ctx context.Context, z *v1alpha1.InstanceResize) 
 			ac.log.Warn("the new cache size will not be reapplied after a server restart", "component", "resize", "resize", z.Namespace+"/"+z.Name, "pod", x.Pod, "err", err)
 		}
 	})
-	if untold = slices.DeleteFunc(untold, func(pod string) bool { return pod == "" }); len(untold) > 0 {
+
+	untold = slices.DeleteFunc(untold, func(pod string) bool { return pod == "" })
+	if len(untold) > 0 {
 		return fmt.Sprintf("; a restarted server will use the cache size in its own configuration, because the agents of %d instances (including %q) could not be notified: update the server configuration too", len(untold), untold[0])
 	}
+
 	return "; after a server restart, the agent reapplies the new cache size once the server accepts connections: update the server configuration too"
 }

@@ -77,7 +77,9 @@ func (ob *observer) cacheProblems(z *v1alpha1.InstanceResize) (problems []string
 		if in != nil && !sameMemory(in.GetResources().GetMemoryLimitBytes(), z.Spec.Resources.Memory.Value()) {
 			continue // another resize has followed
 		}
-		if watched = true; in.GetCacheProblem() != "" {
+
+		watched = true
+		if in.GetCacheProblem() != "" {
 			problems = append(problems, fmt.Sprintf("pod %q: %s", x.Pod, in.GetCacheProblem()))
 		}
 	}

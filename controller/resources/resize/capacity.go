@@ -158,7 +158,8 @@ func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetSt
 	pod := resized(from.pod(x), x, want)
 	for _, c := range all[:min(maxCandidates, len(all))] {
 		if n, err := cp.readNode(ctx, c.node); err == nil && n.holds(pod) {
-			if names = append(names, fmt.Sprintf("node %q", c.node)); len(names) == 3 {
+			names = append(names, fmt.Sprintf("node %q", c.node))
+			if len(names) == 3 {
 				break
 			}
 		}

@@ -62,7 +62,8 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 			continue
 		}
 		if known && (x.OwnerPatch == "" || sizeText(x.TemplateSize) != sizeText(z.Status.Targets[i].TemplateSize)) {
-			if x.OwnerPatch, err = ownerPatch(ctx, dd.kube.Live, pod, x, lostSize(z, x)); err != nil {
+			x.OwnerPatch, err = ownerPatch(ctx, dd.kube.Live, pod, x, lostSize(z, x))
+			if err != nil {
 				return 0, err
 			}
 		}
@@ -146,7 +147,8 @@ func (dd *driftDetector) compare(
 	}
 	want := &z.Spec.Resources
 	if !equalSize(effectiveSize(now, want), want) {
-		if want, err = dd.notSuperseded(ctx, z, x); err != nil {
+		want, err = dd.notSuperseded(ctx, z, x)
+		if err != nil {
 			return nil, false, err
 		}
 	}

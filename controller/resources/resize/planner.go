@@ -230,9 +230,12 @@ func (pl *planner) planTarget(
 	if no := checkStillGrows(z, x.Pod, x.From); no != nil {
 		return none, no
 	}
-	if x.Guards, no = pl.soakLimits(ctx, z, &x); no != nil {
+
+	x.Guards, no = pl.soakLimits(ctx, z, &x)
+	if no != nil {
 		return none, no
 	}
+
 	x.Message = "from " + sizeText(x.From) + " to " + sizeText(&z.Spec.Resources)
 	if n := len(stepsTo(x.From, &z.Spec.Resources, x.MemoryStepPercent)); n > 1 {
 		x.Message += fmt.Sprintf(" in %d steps", n)
@@ -292,7 +295,8 @@ func (pl *planner) checkOnNode(
 	case x.Method == methodKubelet:
 		return pl.capacity.check(ctx, z, x, want)
 	default:
-		if now, err = pl.actuator.applyByAgent(ctx, z, x, want, true); temporary(err) {
+		now, err = pl.actuator.applyByAgent(ctx, z, x, want, true)
+		if temporary(err) {
 			now, err = pl.observer.kernelSize(x), nil
 		}
 	}

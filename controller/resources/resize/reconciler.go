@@ -262,8 +262,11 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, fmt.Sprintf("%q is being resized", x.Pod))
 	} else if why := r.observer.keepsGrowth(ctx, z, x); why != "" {
 		return r.leaveGrown(ctx, z, i, why)
-	} else if no = r.observer.compare(x, pod, &z.Spec.Resources); no != nil && r.observer.grewSince(z, x, pod) {
-		return r.leaveGrown(ctx, z, i, "not rolled back, because it has grown since: "+no.Message)
+	} else {
+		no = r.observer.compare(x, pod, &z.Spec.Resources)
+		if no != nil && r.observer.grewSince(z, x, pod) {
+			return r.leaveGrown(ctx, z, i, "not rolled back, because it has grown since: "+no.Message)
+		}
 	}
 	if no != nil {
 		return r.fail(ctx, z, i, no)
@@ -431,9 +434,12 @@ func (r *Reconciler) admit(ctx context.Context, z, after *v1alpha1.InstanceResiz
 				blocker = exceeded.Message
 			}
 		}
-		if admitted = blocker == ""; admitted {
+
+		admitted = blocker == ""
+		if admitted {
 			return r.status.update(ctx, z, after)
 		}
+
 		waiting := z.DeepCopy()
 		setCondition(waiting, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, blocker)
 		return r.status.update(ctx, z, waiting)

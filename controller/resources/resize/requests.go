@@ -143,9 +143,11 @@ func (r *Reconciler) Withdraw(
 	}
 	// Kubernetes 1.33 never lowers a memory limit, and a Guaranteed pod's request must equal it. Withdraw the rest then.
 	for _, rejected := range []corev1.ResourceList{nil, back.Limits, back.Requests} {
-		if delete(rejected, corev1.ResourceMemory); len(back.Requests) == 0 {
+		delete(rejected, corev1.ResourceMemory)
+		if len(back.Requests) == 0 {
 			break
 		}
+
 		if err := r.actuator.patchResources(ctx, &pod, container, back, false); !rejectedByAPI(err) {
 			return err == nil, err
 		}

@@ -111,7 +111,9 @@ func (sw *statusWriter) measure(before, after *v1alpha1.InstanceResize) {
 		figures := sw.metricsOf(x)
 		if figures != nil && x.Now != nil {
 			at := figures.At
-			if figures.At = x.Now.At; !equality.Semantic.DeepEqual(figures, x.Now) {
+
+			figures.At = x.Now.At
+			if !equality.Semantic.DeepEqual(figures, x.Now) {
 				figures.At = at
 			}
 		}

@@ -64,7 +64,8 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 	if blocker != "" && !requested {
 		detail = blocker
 	} else if !late || requested {
-		if done, detail, final, err = bring(ctx, z, x, pod, x.From, to); err != nil {
+		done, detail, final, err = bring(ctx, z, x, pod, x.From, to)
+		if err != nil {
 			return 0, err
 		}
 	}

@@ -172,7 +172,9 @@ func (pub *Publisher) listTopologies(ctx context.Context) error {
 			o := &list.Items[i]
 			found[o.GetName()] = pub.seen(o, now)
 		}
-		if more = list.GetContinue(); more == "" {
+
+		more = list.GetContinue()
+		if more == "" {
 			break
 		}
 	}
@@ -257,7 +259,9 @@ func (pub *Publisher) writeTopology(ctx context.Context, w topologyWrite) error 
 		err = pub.kube.Create(ctx, o, client.FieldOwner(writer))
 	default:
 		var patch []byte
-		if patch, err = w.patch(); err == nil {
+
+		patch, err = w.patch()
+		if err == nil {
 			err = pub.kube.Patch(ctx, o, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(writer))
 		}
 	}

@@ -41,16 +41,22 @@ func (ch *Checker) CheckClusters(ctx context.Context, reader client.Reader, e *v
 	}
 	p.removes = faultspec.Removes(&e.Spec.Fault)
 	if lifecycle.NodeFault(&e.Spec.Fault) {
-		if p.Colocated, no, err = ch.checkNode(ctx, reader, e, p, others); no != nil || err != nil {
+		p.Colocated, no, err = ch.checkNode(ctx, reader, e, p, others)
+		if no != nil || err != nil {
 			return no, err
 		}
 	}
-	if no, err = ch.checkUnoccupied(ctx, e, p, others); no != nil || err != nil {
+
+	no, err = ch.checkUnoccupied(ctx, e, p, others)
+	if no != nil || err != nil {
 		return no, err
 	}
-	if no, err = ch.checkAvailability(ctx, reader, e, p, others); err != nil {
+
+	no, err = ch.checkAvailability(ctx, reader, e, p, others)
+	if err != nil {
 		return nil, err
 	}
+
 	if site := e.Spec.Target.Site; site != nil && no != nil && no.Reason == reasonTooManyAffected && !no.Busy {
 		no.Message += fmt.Sprintf("; a site drill affects every instance in %s: to allow it, raise spec.chaos.maxAffected in policy %q, "+
 			"and set spec.chaos.allowQuorumLoss if the site has the majority",
@@ -136,9 +142,12 @@ func (ch *Checker) checkNode(
 		p := plans[name]
 		if p == nil {
 			p = &Claim{Policy: policy, removes: true}
-			if p.Members, err = inventory.ListMembers(ctx, reader, policy, func(pod *corev1.Pod) bool { return pod.Status.Phase != corev1.PodSucceeded }); err != nil {
+
+			p.Members, err = inventory.ListMembers(ctx, reader, policy, func(pod *corev1.Pod) bool { return pod.Status.Phase != corev1.PodSucceeded })
+			if err != nil {
 				return nil, nil, err
 			}
+
 			ch.inventory.AddProbeResults(policy, p.Members)
 			p.Members = inventory.WithMissing(policy, p.Members)
 			plans[name] = p
@@ -218,7 +227,9 @@ func (ch *Checker) checkQueue(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 				continue
 			}
 			var no *kube.Rejection
-			if policy, theirs, no, err = ch.inventory.AcceptedPolicy(ctx, o.Namespace, o.Spec.Target.Policy); err != nil {
+
+			policy, theirs, no, err = ch.inventory.AcceptedPolicy(ctx, o.Namespace, o.Spec.Target.Policy)
+			if err != nil {
 				return nil, err
 			} else if no != nil {
 				continue // this experiment is about to be rejected
@@ -272,7 +283,9 @@ func (ch *Checker) affectedCluster(o *v1alpha1.ChaosExperiment, p *Claim) (clust
 		if lifecycle.TargetEnded(t) && !lifecycle.MayResume(o, t, ch.now()) {
 			continue
 		}
-		if cluster, there = p.shares(o, t.Cluster, t.Node); there {
+
+		cluster, there = p.shares(o, t.Cluster, t.Node)
+		if there {
 			return cluster, true
 		}
 	}

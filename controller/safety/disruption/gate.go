@@ -192,11 +192,16 @@ func (g *Gate) AdmitMove(
 	} else if err != nil || p.DeletionTimestamp != nil || p.Spec.Rebalance != v1alpha1.RebalanceQuietHours {
 		return "the node pool no longer requests rebalancing", nil
 	}
-	if blocker, err = g.MoveBlocker(ctx, g.kube.Live, in); blocker != "" || err != nil {
+
+	blocker, err = g.MoveBlocker(ctx, g.kube.Live, in)
+	if blocker != "" || err != nil {
 		return blocker, err
 	}
-	if blocker = start(ctx); blocker == "" {
+
+	blocker = start(ctx)
+	if blocker == "" {
 		g.movedAt = g.now()
 	}
+
 	return blocker, nil
 }

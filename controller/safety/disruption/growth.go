@@ -84,7 +84,9 @@ func (ch *Checker) workBlocker(ctx context.Context, reader client.Reader, z *v1a
 	if i < 0 {
 		pending := func(x v1alpha1.ResizeTargetStatus) bool { return x.State == crdtypes.TargetPending }
 		free := func(x v1alpha1.ResizeTargetStatus) bool { return pending(x) && busy[x.UID] == "" }
-		if i = slices.IndexFunc(z.Status.Targets, pending); i < 0 || slices.ContainsFunc(z.Status.Targets, free) {
+
+		i = slices.IndexFunc(z.Status.Targets, pending)
+		if i < 0 || slices.ContainsFunc(z.Status.Targets, free) {
 			return "", nil
 		}
 	}

@@ -73,9 +73,11 @@ func (ch *Checker) CheckGroupSize(ctx context.Context, together int) (*kube.Reje
 // that configuration. It reads from the API server, so that a change of the kill switch takes effect
 // immediately.
 func (ch *Checker) CheckRules(ctx context.Context, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) (c v1alpha1.ChaosConfig, no *kube.Rejection, err error) {
-	if c, err = kube.ChaosConfig(ctx, ch.kube.Live); err != nil {
+	c, err = kube.ChaosConfig(ctx, ch.kube.Live)
+	if err != nil {
 		return c, nil, err
 	}
+
 	if c.Halt {
 		return c, lifecycle.Halted(), nil
 	}

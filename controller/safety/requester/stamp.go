@@ -27,7 +27,9 @@ func (reg *Registry) Stamp(old, object []byte, user string, groups ...string) ma
 	}
 	// The API server sets the generation after mutating admission; see rest.BeforeUpdate.
 	changed := len(old) == 0 || !reflect.DeepEqual(wasSpec, isSpec)
-	if is.Metadata.Generation = was.Metadata.Generation; changed {
+
+	is.Metadata.Generation = was.Metadata.Generation
+	if changed {
 		is.Metadata.Generation++
 	}
 

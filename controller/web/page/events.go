@@ -43,9 +43,12 @@ func (v view) around(f *agentpb.Finding) view {
 	from, to := span(f, v.now)
 	// Older history has longer steps.
 	margin := max(time.Minute, to.Sub(from)/2, min(v.now.Sub(to)/50, 20*time.Minute).Round(time.Minute))
-	if v = v.between(from.Add(-margin), to.Add(margin)); f.GetUntil() == nil {
+
+	v = v.between(from.Add(-margin), to.Add(margin))
+	if f.GetUntil() == nil {
 		v = v.last((to.Sub(from) + 2*margin).Round(time.Minute))
 	}
+
 	v.digest, v.finding = "", fmt.Sprint(f.GetKind(), ".", from.Unix())
 	return v
 }
@@ -148,7 +151,8 @@ func (p *instancePage) incidentList() g.Node {
 	all := p.incidents()
 	var notes []string
 	for _, server := range p.period.Incidents {
-		if notes = append(notes, server.Diagnosis.Value.GetIncidents().GetNotes()...); server.Error != "" {
+		notes = append(notes, server.Diagnosis.Value.GetIncidents().GetNotes()...)
+		if server.Error != "" {
 			notes = append(notes, server.Error)
 		}
 	}

@@ -102,9 +102,12 @@ func (s Source) recordsPage(ctx context.Context, q url.Values, now time.Time) (M
 	if format != "" {
 		spec.Records.Limit = v1alpha1.MaxRecords
 	}
-	if p.reply, err = s.Records(ctx, v.namespace, spec); err != nil {
+
+	p.reply, err = s.Records(ctx, v.namespace, spec)
+	if err != nil {
 		return Main{}, err
 	}
+
 	if format != "" {
 		return p.download(format)
 	}
@@ -126,9 +129,12 @@ func (v view) searchSpec() (spec v1alpha1.DiagnosticQuerySpec, _ error) {
 		spec.Records.Tags = []string{q["tag"]}
 	}
 	least, err := time.ParseDuration(cmp.Or(q["min"], "0s"))
-	if spec.Records.MinMicroseconds = least.Microseconds(); err != nil {
+
+	spec.Records.MinMicroseconds = least.Microseconds()
+	if err != nil {
 		return spec, fmt.Errorf("the duration %q needs a unit, as in 500ms", q["min"])
 	}
+
 	for name, field := range map[string]**metav1.MicroTime{"execution": &spec.Records.Execution, "before": &spec.Records.Before} {
 		if at, err := time.Parse(time.RFC3339, q[name]); err == nil {
 			*field = &metav1.MicroTime{Time: at}
@@ -250,8 +256,11 @@ func (p *recordsPage) groupTable() dataTable {
 			dimension := p.reply.GroupBy[i]
 			if name, isTag := strings.CutPrefix(dimension, state.TagDimension); isTag {
 				filters["tag"] = name + "=" + key
-			} else if filters[dimension] = key; key == "" {
-				filters = map[string]string{}
+			} else {
+				filters[dimension] = key
+				if key == "" {
+					filters = map[string]string{}
+				}
 			}
 			if dimension == agentpb.ByDigest {
 				key = joined(key, x.GetText())

@@ -64,9 +64,12 @@ func (s Source) Page(ctx context.Context, u *url.URL, now time.Time) (Main, erro
 		wg.Go(func() { earlier, earlierErr = s.Period(ctx, v.namespace, v.compared().spec()) })
 	}
 	period, err := s.Period(ctx, v.namespace, v.spec())
-	if wg.Wait(); err != nil {
+
+	wg.Wait()
+	if err != nil {
 		return Main{}, err
 	}
+
 	p := newInstancePage(v, period, period.server(v.server))
 	if earlierErr != nil {
 		p.earlier.Error = earlierErr.Error()

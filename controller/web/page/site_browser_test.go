@@ -37,7 +37,8 @@ func serve(t *testing.T, source page.Source, now time.Time) *testSite {
 		return source.Page(ctx, u, now)
 	}
 	server := httptest.NewServer(http.StripPrefix("/base", http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
-		switch page.Protect(out.Header()); in.URL.Path {
+		page.Protect(out.Header())
+		switch in.URL.Path {
 		case "/style.css", "/live.js":
 			page.ServeAsset(out, in)
 		case "/live":

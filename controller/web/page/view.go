@@ -240,9 +240,11 @@ func (v view) exportLink(label string) g.Node {
 
 // clock formats a time, with the date unless the whole view is on that day.
 func (v view) clock(t time.Time) string {
-	if t = t.In(v.now.Location()); t.YearDay() == v.from.YearDay() && t.YearDay() == v.to.YearDay() {
+	t = t.In(v.now.Location())
+	if t.YearDay() == v.from.YearDay() && t.YearDay() == v.to.YearDay() {
 		return t.Format(time.TimeOnly)
 	}
+
 	return t.Format("Jan 2 15:04:05")
 }
 
@@ -269,9 +271,12 @@ func (v view) toolbar() g.Node {
 	}
 	compare := func(with, label string) g.Node {
 		other := v
-		if other.compare = with; v.compare == with {
+
+		other.compare = with
+		if v.compare == with {
 			other.compare = ""
 		}
+
 		return other.link(current(v.compare == with), g.Text(label))
 	}
 	half := v.length() / 2

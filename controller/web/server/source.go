@@ -55,7 +55,8 @@ func (s userSource) fleet(ctx context.Context, f *page.Fleet) error {
 	everywhere, err := s.auth.maySee(ctx, s.user, "")
 	f.Restricted = !everywhere
 	if everywhere {
-		if f.Agents = s.agents.Count(); f.By == page.ByHost {
+		f.Agents = s.agents.Count()
+		if f.By == page.ByHost {
 			f.Machines, err = s.machines(ctx, f.Host)
 		}
 	}

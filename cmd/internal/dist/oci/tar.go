@@ -77,7 +77,8 @@ func entryOf(path, name string) (*Entry, error) {
 	case info.Mode().IsRegular():
 		e.Source = path
 	case info.Mode()&fs.ModeSymlink != 0:
-		if e.Link, err = os.Readlink(path); err != nil {
+		e.Link, err = os.Readlink(path)
+		if err != nil {
 			return nil, err
 		}
 	default:

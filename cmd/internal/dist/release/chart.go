@@ -23,7 +23,8 @@ func (r Release) writeChart([]Build) ([]string, error) {
 	for _, f := range chart.Raw {
 		content := f.Data
 		if f.Name == "Chart.yaml" {
-			if content, err = yaml.Marshal(chart.Metadata); err != nil {
+			content, err = yaml.Marshal(chart.Metadata)
+			if err != nil {
 				return nil, fmt.Errorf("encode Chart.yaml: %w", err)
 			}
 		}

@@ -54,7 +54,8 @@ func (r Release) buildImage(image string, builds []Build) (v1.ImageIndex, error)
 	}
 	images := make([]v1.Image, len(builds))
 	for i, b := range builds {
-		if images[i], err = stage.Image(b.Arch, b.Bin); err != nil {
+		images[i], err = stage.Image(b.Arch, b.Bin)
+		if err != nil {
 			return nil, err
 		}
 	}

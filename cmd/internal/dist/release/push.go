@@ -73,10 +73,13 @@ func (r Release) Push(ctx context.Context, registry Registry) ([]string, error) 
 	images := Images()
 	tags, indexes := make([]name.Tag, len(images)), make([]v1.ImageIndex, len(images))
 	for i, image := range images {
-		if tags[i], err = r.imageTag(registry, image); err != nil {
+		tags[i], err = r.imageTag(registry, image)
+		if err != nil {
 			return nil, err
 		}
-		if indexes[i], err = r.readImage(image, filepath.Join(work, image)); err != nil {
+
+		indexes[i], err = r.readImage(image, filepath.Join(work, image))
+		if err != nil {
 			return nil, err
 		}
 	}

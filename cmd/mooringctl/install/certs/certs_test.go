@@ -58,9 +58,12 @@ func handshake(t *testing.T, server, client side, name string) (serverErr, clien
 	defer c.Close()
 	require.NoError(t, c.SetDeadline(deadline))
 	conn := tls.Client(c, &tls.Config{Certificates: []tls.Certificate{client.cert}, RootCAs: client.trust, ServerName: name, MinVersion: tls.VersionTLS13})
-	if clientErr = conn.Handshake(); clientErr != nil {
+
+	clientErr = conn.Handshake()
+	if clientErr != nil {
 		c.Close()
 	}
+
 	return <-done, clientErr
 }
 

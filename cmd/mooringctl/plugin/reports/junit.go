@@ -95,7 +95,8 @@ func (s *junitSuite) addPhase(phase v1alpha1.ExperimentPhase, message, cutShort 
 		result = testUnknown
 	}
 	if result == testPassed && cutShort != "" {
-		if message = "cut short: " + cutShort; interrupted {
+		message = "cut short: " + cutShort
+		if interrupted {
 			result = testFailed
 		}
 	}

@@ -43,7 +43,9 @@ func ListDatabasePods(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 				pods = append(pods, adopt.Pod{Pod: slimPod(pod)})
 			}
 		}
-		if next = page.Continue; next == "" {
+
+		next = page.Continue
+		if next == "" {
 			break
 		}
 	}
@@ -106,7 +108,9 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			if errs[i] = scanNode(ctx, c, s, agents[node], byNode[node]); apierrors.IsForbidden(errs[i]) {
+
+			errs[i] = scanNode(ctx, c, s, agents[node], byNode[node])
+			if apierrors.IsForbidden(errs[i]) {
 				cancel() // the other queries would be forbidden too
 			}
 		})

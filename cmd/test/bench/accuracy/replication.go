@@ -59,9 +59,12 @@ func (d *suite) replicationDelay(ctx context.Context) error {
 func (d *suite) startReplicated(ctx context.Context) (*replicated, error) {
 	r := &replicated{}
 	var err error
-	if r.primary, err = d.StartDatabase(ctx, "primary", 3, 5434, dbserver.StartPostgres); err != nil {
+
+	r.primary, err = d.StartDatabase(ctx, "primary", 3, 5434, dbserver.StartPostgres)
+	if err != nil {
 		return nil, err
 	}
+
 	if err := r.letReplicate(ctx); err != nil {
 		return nil, err
 	}

@@ -84,9 +84,12 @@ func (b *bench) runRow(ctx context.Context, r row) (err error) {
 	if err := b.reset(ctx, r, remedy{}); err != nil {
 		return err
 	}
-	if b.client, err = lab.StartSteadyClient(ctx, victimAddress, r.workload); err != nil {
+
+	b.client, err = lab.StartSteadyClient(ctx, victimAddress, r.workload)
+	if err != nil {
 		return err
 	}
+
 	defer b.client.Stop()
 	return r.run(ctx, r)
 }

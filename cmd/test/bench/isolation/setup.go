@@ -64,9 +64,12 @@ func (b *bench) setUp(ctx context.Context) (err error) {
 	if _, err := bed.Output("/bin/sh", "-c", machineScript); err != nil {
 		return err
 	}
-	if b.node, err = b.NewNode(append(jobs, victim, archive)...); err != nil {
+
+	b.node, err = b.NewNode(append(jobs, victim, archive)...)
+	if err != nil {
 		return err
 	}
+
 	if err := errors.Join(
 		bed.MountState(), serveSink(),
 		bed.WriteControls(victim.Dir("main"), map[string]string{"memory.max": "256M"}),

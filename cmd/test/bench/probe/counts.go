@@ -167,9 +167,11 @@ func (b *bench) addUp(ctx context.Context, witnesses []*witness, prepared bool) 
 }
 
 func (w *witness) read(ctx context.Context, b *bench) (own, ours int, err error) {
-	if own, err = w.own(ctx); err != nil {
+	own, err = w.own(ctx)
+	if err != nil {
 		return 0, 0, err
 	}
+
 	ours, err = b.counted(ctx, w.server, w.operation)
 	return own, ours, err
 }

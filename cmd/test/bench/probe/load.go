@@ -148,7 +148,8 @@ func usage(pid int) (used, error) {
 	}
 	var n [5]int64
 	for i, field := range []int{11, 12, 13, 14, 21} { // utime, stime, cutime, cstime, rss, counted behind the command's name
-		if n[i], err = strconv.ParseInt(f[field], 10, 64); err != nil {
+		n[i], err = strconv.ParseInt(f[field], 10, 64)
+		if err != nil {
 			return used{}, fmt.Errorf("read stat of process %d: %w", pid, err)
 		}
 	}

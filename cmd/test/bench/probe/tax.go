@@ -49,7 +49,8 @@ func (b *bench) tax(ctx context.Context) error {
 	for i := range b.pairs {
 		var ns [2][]float64 // without, with
 		for _, with := range [][2]int{{0, 1}, {1, 0}}[i%2] {
-			if ns[with], err = b.taxed(ctx, mode, with == 1, calls); err != nil {
+			ns[with], err = b.taxed(ctx, mode, with == 1, calls)
+			if err != nil {
 				return err
 			}
 		}
@@ -142,9 +143,12 @@ func tcpPair(ctx context.Context) (ends [2]int, closeBoth func(), err error) {
 			return ends, nil, fmt.Errorf("take over a socket: %w", err)
 		}
 		defer f.Close()
-		if ends[i], err = unix.Dup(int(f.Fd())); err == nil {
+
+		ends[i], err = unix.Dup(int(f.Fd()))
+		if err == nil {
 			err = unix.SetNonblock(ends[i], false)
 		}
+
 		if err != nil {
 			return ends, nil, fmt.Errorf("take over a socket: %w", err)
 		}

@@ -128,9 +128,12 @@ func (c *crowd) connect(kubeconfig string) error {
 	if err := errors.Join(clientscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		return fmt.Errorf("make scheme: %w", err)
 	}
-	if c.kube, err = client.NewWithWatch(config, client.Options{Scheme: scheme}); err != nil {
+
+	c.kube, err = client.NewWithWatch(config, client.Options{Scheme: scheme})
+	if err != nil {
 		return fmt.Errorf("make client: %w", err)
 	}
+
 	return nil
 }
 

@@ -61,9 +61,12 @@ func (m *measurement) storm(ctx context.Context, c *instance, events int) error 
 	if err := rest(ctx, m.quiet); err != nil {
 		return err
 	}
-	if after, err = m.costs(ctx, c); err != nil {
+
+	after, err = m.costs(ctx, c)
+	if err != nil {
 		return err
 	}
+
 	m.most("resident memory of the controller some time after that", after.memory/(1<<20), "MiB", 300)
 	return nil
 }

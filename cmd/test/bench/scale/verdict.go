@@ -49,9 +49,12 @@ func (t *turmoil) drain(ctx context.Context) error {
 		if slices.ContainsFunc(before, func(name string) bool { return !slices.Contains(open, name) }) {
 			progressed = time.Now()
 		}
-		if before = open; time.Since(progressed) > stallAfter {
+
+		before = open
+		if time.Since(progressed) > stallAfter {
 			return fmt.Errorf("nothing has finished for %v: %d are not over, %s among them", stallAfter, len(open), open[0])
 		}
+
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)

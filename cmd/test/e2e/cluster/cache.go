@@ -22,9 +22,12 @@ type Cache struct {
 func OpenCache() (*Cache, error) {
 	c := &Cache{Dir: rig.Cached()}
 	var err error
-	if c.lock, err = os.Open(filepath.Join(c.Dir, "use.lock")); err != nil {
+
+	c.lock, err = os.Open(filepath.Join(c.Dir, "use.lock"))
+	if err != nil {
 		return nil, fmt.Errorf("find the cache folder: %w: run cmd/test/setup.sh all", err)
 	}
+
 	if err := unix.Flock(int(c.lock.Fd()), unix.LOCK_SH); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("lock %s: %w", c.lock.Name(), err)

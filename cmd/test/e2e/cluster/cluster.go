@@ -127,9 +127,12 @@ func (c *Cluster) prepare() error {
 		return err
 	}
 	b := c.builder()
-	if c.clients, err = b.overlay("clients"); err != nil {
+
+	c.clients, err = b.overlay("clients")
+	if err != nil {
 		return err
 	}
+
 	note("network and keys")
 	return nil
 }

@@ -35,9 +35,12 @@ func (c *Cluster) newControlPlane() (err error) {
 		return err
 	}
 	c.Control.OnExit, c.Config, c.Typed = c.cancel, c.Control.Config, c.Control.Client
-	if c.proxyConfig, err = c.Control.Login("system:kube-proxy"); err != nil {
+
+	c.proxyConfig, err = c.Control.Login("system:kube-proxy")
+	if err != nil {
 		return err
 	}
+
 	return c.Control.Authority.WriteTLSDir(dir+"/kubelet", apiserver.Subject{Name: "apiserver-kubelet", Groups: []string{"system:masters"}})
 }
 

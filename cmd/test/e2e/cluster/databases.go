@@ -159,7 +159,8 @@ func (b *builder) databaseLayout(ctx context.Context) (string, error) {
 	}
 	images := map[string]v1.ImageIndex{}
 	for _, d := range databases() {
-		if images[d.image], err = b.databaseImage(ctx, d, tree, base); err != nil {
+		images[d.image], err = b.databaseImage(ctx, d, tree, base)
+		if err != nil {
 			return "", fmt.Errorf("make image %s: %w", d.image, err)
 		}
 	}

@@ -38,9 +38,12 @@ func (c *Cluster) nodeReady(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("make scheme: %w", err)
 	}
-	if c.Client, err = client.New(c.Config, client.Options{Scheme: s}); err != nil {
+
+	c.Client, err = client.New(c.Config, client.Options{Scheme: s})
+	if err != nil {
 		return fmt.Errorf("make client: %w", err)
 	}
+
 	for _, m := range c.Profile.Members() {
 		if err := c.memberReady(ctx, m); err != nil {
 			return err

@@ -36,7 +36,9 @@ func (b *builder) writeServiceImages() (imageArchive, error) {
 			return imageArchive{}, err
 		}
 		config := v1.Config{User: "65532", Entrypoint: []string{"/" + program.Name}}
-		if images[name], err = nativeImage(config, layer); err != nil {
+
+		images[name], err = nativeImage(config, layer)
+		if err != nil {
 			return imageArchive{}, err
 		}
 	}

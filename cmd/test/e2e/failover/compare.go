@@ -50,9 +50,12 @@ func (s *suite) callWitness(ctx context.Context, path string, request any) (resp
 			return err
 		}
 		defer answer.Body.Close()
-		if response, err = io.ReadAll(answer.Body); err == nil && answer.StatusCode != http.StatusOK {
+
+		response, err = io.ReadAll(answer.Body)
+		if err == nil && answer.StatusCode != http.StatusOK {
 			err = fmt.Errorf("%s: %s", answer.Status, response)
 		}
+
 		return err
 	})
 	return response, err
@@ -79,9 +82,12 @@ type results struct {
 // results waits for the canary and stops the witness.
 func (e *experiment) results(ctx context.Context) (r results, err error) {
 	r.experiment = e
-	if r.canary, err = e.measurements(ctx); err != nil {
+
+	r.canary, err = e.measurements(ctx)
+	if err != nil {
 		return r, err
 	}
+
 	record, err := e.callWitness(ctx, "stop", nil)
 	if err != nil {
 		return r, err

@@ -54,9 +54,12 @@ func (e *experiment) await(ctx context.Context, what string, done func() bool) e
 		if err := e.get(ctx, e.Name, &current); err != nil {
 			return err
 		}
-		if e.ChaosExperiment = current; !done() {
+
+		e.ChaosExperiment = current
+		if !done() {
 			return fmt.Errorf("it is %s: %v", e.Status.Phase, e.Status.Conditions)
 		}
+
 		return nil
 	})
 }

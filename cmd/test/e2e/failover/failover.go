@@ -104,9 +104,12 @@ func Run(ctx context.Context, o Options, list string) error {
 		return err
 	}
 	s := &suite{Options: o}
-	if s.client, err = newClient(o.Kubeconfig); err != nil {
+
+	s.client, err = newClient(o.Kubeconfig)
+	if err != nil {
 		return err
 	}
+
 	if err := s.install(ctx); err != nil {
 		return fmt.Errorf("install Mooring: %w", err)
 	}

@@ -57,27 +57,38 @@ type Server struct {
 
 // New creates the credentials. It starts nothing.
 func New(o Options) (s *Server, err error) {
-	if o.Address = cmp.Or(o.Address, "127.0.0.1"); o.Port == 0 {
-		if o.Port, err = rig.FreePort(); err != nil {
+	o.Address = cmp.Or(o.Address, "127.0.0.1")
+	if o.Port == 0 {
+		o.Port, err = rig.FreePort()
+		if err != nil {
 			return nil, err
 		}
 	}
+
 	s = &Server{Group: rig.Group{Dir: o.Dir}, options: o}
-	if s.Authority, err = newAuthority(); err != nil {
+
+	s.Authority, err = newAuthority()
+	if err != nil {
 		return nil, err
 	}
+
 	if err := s.Authority.WriteTLSDir(s.Path("server"), Subject{
 		Name: "kube-apiserver", IPs: []net.IP{net.ParseIP(o.Address), net.IPv4(10, 96, 0, 1)},
 		DNS: []string{"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local"},
 	}); err != nil {
 		return nil, err
 	}
-	if s.Kubeconfig, err = s.Login("admin", "system:masters"); err != nil {
+
+	s.Kubeconfig, err = s.Login("admin", "system:masters")
+	if err != nil {
 		return nil, err
 	}
-	if s.Config, err = clientcmd.BuildConfigFromFlags("", s.Kubeconfig); err != nil {
+
+	s.Config, err = clientcmd.BuildConfigFromFlags("", s.Kubeconfig)
+	if err != nil {
 		return nil, err
 	}
+
 	s.Config.QPS, s.Config.Proxy = -1, http.ProxyURL(nil)
 	s.Client, err = kubernetes.NewForConfig(s.Config)
 	return s, err
@@ -107,16 +118,19 @@ func (s *Server) Up(ctx context.Context) (err error) {
 		}
 	}
 	o, key := s.options, s.Path("server/tls.key")
-	if s.Process, err = s.start("kube-apiserver", append([]string{
+
+	s.Process, err = s.start("kube-apiserver", append([]string{
 		"--etcd-servers=" + s.etcdURL, "--bind-address=" + o.Address, "--advertise-address=" + o.Address,
 		fmt.Sprint("--secure-port=", o.Port), "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
 		"--tls-cert-file=" + s.Path("server/tls.crt"), "--tls-private-key-file=" + key,
 		"--client-ca-file=" + s.Path("server/ca.crt"), "--authorization-mode=Node,RBAC", "--allow-privileged=true",
 		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-signing-key-file=" + key, "--service-account-key-file=" + key,
-	}, o.Flags...)); err != nil {
+	}, o.Flags...))
+	if err != nil {
 		return err
 	}
+
 	return s.Process.Await(ctx, startTimeout, "the API server", func(ctx context.Context) error {
 		return s.Client.Discovery().RESTClient().Get().AbsPath("/readyz").Do(ctx).Error()
 	})

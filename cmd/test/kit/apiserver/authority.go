@@ -36,14 +36,20 @@ type Subject struct {
 
 func newAuthority() (a *Authority, err error) {
 	a = &Authority{}
-	if a.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
+
+	a.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
 		return nil, err
 	}
+
 	// The clock of a virtual machine can be behind.
 	config := certutil.Config{CommonName: "mooring-test", NotBefore: time.Now().Add(-time.Hour)}
-	if a.certificate, err = certutil.NewSelfSignedCACert(config, a.key); err != nil {
+
+	a.certificate, err = certutil.NewSelfSignedCACert(config, a.key)
+	if err != nil {
 		return nil, err
 	}
+
 	a.PEM, err = certutil.EncodeCertificates(a.certificate)
 	return a, err
 }

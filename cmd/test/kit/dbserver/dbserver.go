@@ -208,7 +208,9 @@ func (s *Server) wait(ctx context.Context) error {
 			return fmt.Errorf("%w: %w\n%s", ctx.Err(), last, s.Log())
 		case <-time.After(200 * time.Millisecond):
 		}
-		if last = s.ready(ctx); last == nil {
+
+		last = s.ready(ctx)
+		if last == nil {
 			return nil
 		}
 	}

@@ -60,7 +60,8 @@ func StartMongoDB(ctx context.Context, release string, o Options) (*Server, erro
 func StartTiDB(ctx context.Context, o Options) (s *Server, err error) {
 	program := os.Getenv("MOORING_TEST_TIDB")
 	if program == "" {
-		if program, err = engine("tidb", "tidb-server"); err != nil {
+		program, err = engine("tidb", "tidb-server")
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -40,16 +40,22 @@ func NewFatalCalls() (*FatalCalls, error) {
 	}
 	c := &FatalCalls{}
 	var err error
-	if c.state, err = ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 32, MaxEntries: 1}); err != nil {
+
+	c.state, err = ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 32, MaxEntries: 1})
+	if err != nil {
 		return nil, fmt.Errorf("make map: %w", err)
 	}
+
 	c.program, err = ebpf.NewProgram(&ebpf.ProgramSpec{Name: "fatal", Type: ebpf.RawTracepoint, License: "GPL", Instructions: c.instructions()})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("load program: %w", err), c.Close())
 	}
-	if c.link, err = link.AttachRawTracepoint(link.RawTracepointOptions{Name: "sys_enter", Program: c.program}); err != nil {
+
+	c.link, err = link.AttachRawTracepoint(link.RawTracepointOptions{Name: "sys_enter", Program: c.program})
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("attach to system calls: %w", err), c.Close())
 	}
+
 	return c, nil
 }
 

@@ -32,11 +32,14 @@ func OpenHitCounter(of HitsOf) (*HitCounter, error) {
 	c := &HitCounter{of: of}
 	for id := ebpf.MapID(0); ; {
 		var err error
-		if id, err = ebpf.MapGetNextID(id); errors.Is(err, os.ErrNotExist) {
+
+		id, err = ebpf.MapGetNextID(id)
+		if errors.Is(err, os.ErrNotExist) {
 			break
 		} else if err != nil {
 			return nil, errors.Join(fmt.Errorf("list maps: %w", err), c.Close())
 		}
+
 		m, err := ebpf.NewMapFromID(id)
 		if errors.Is(err, os.ErrNotExist) {
 			continue // it has gone since

@@ -20,7 +20,9 @@ func FreePort() (port int, err error) {
 			port = 20000 + rand.IntN(12000)
 		}
 		var l net.Listener
-		if l, err = net.Listen("tcp4", fmt.Sprint("127.0.0.1:", port)); err == nil {
+
+		l, err = net.Listen("tcp4", fmt.Sprint("127.0.0.1:", port))
+		if err == nil {
 			return port, l.Close()
 		}
 	}

@@ -201,9 +201,11 @@ func (v *verifier) walk() error {
 // follow runs one path to its end, and leaves the other side of each branch in pending.
 func (v *verifier) follow(s *state) error {
 	for {
-		if v.processed++; v.processed > maxProcessed {
+		v.processed++
+		if v.processed > maxProcessed {
 			return fmt.Errorf("the verifier gives up after %d instructions", maxProcessed)
 		}
+
 		if len(v.pending) > maxPending {
 			return fmt.Errorf("more than %d branches are pending", maxPending)
 		}

@@ -25,9 +25,12 @@ func Open(ctx context.Context, l *net.TCPListener, calls Calls) (*Conn, error) {
 		return nil, fmt.Errorf("dial: %w", err)
 	}
 	c := &Conn{Client: dialed.(*net.TCPConn), calls: calls}
-	if c.Server, err = l.AcceptTCP(); err != nil {
+
+	c.Server, err = l.AcceptTCP()
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("accept: %w", err), c.Client.Close())
 	}
+
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(patience)

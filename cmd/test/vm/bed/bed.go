@@ -49,9 +49,12 @@ type Bed struct {
 // Main parses the flags, calls run with a bed on which nothing runs yet, and exits with its result.
 func Main(run func(context.Context, *Bed) (status int)) {
 	log.SetFlags(0)
-	if flag.Parse(); flag.NArg() > 0 {
+
+	flag.Parse()
+	if flag.NArg() > 0 {
 		log.Fatalf("unexpected arguments %q; see -h", flag.Args())
 	}
+
 	if os.Getenv("VMTEST") != "1" {
 		log.Fatal("this program injects faults and runs only in the virtual machine; use its make target")
 	}

@@ -90,10 +90,14 @@ func (d *Bed) WhileLoaded(ctx context.Context, activity string, do func() error)
 	running.Go(func() error {
 		for {
 			n, err := clients.Wait()
-			if failed += n; err != nil || done.Load() {
+
+			failed += n
+			if err != nil || done.Load() {
 				return err
 			}
-			if clients, err = d.LoadBoth(ctx, 4); err != nil {
+
+			clients, err = d.LoadBoth(ctx, 4)
+			if err != nil {
 				return err
 			}
 		}

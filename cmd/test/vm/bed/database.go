@@ -74,9 +74,12 @@ func (d *Bed) StartDatabase(ctx context.Context, name string, n, port int, start
 		}
 		o.Kept = kept
 		var err error
-		if db.Server, err = start(ctx, o); err != nil {
+
+		db.Server, err = start(ctx, o)
+		if err != nil {
 			return fmt.Errorf("start %s: %w", name, err)
 		}
+
 		if err := db.setStartLimits(); err != nil {
 			return fmt.Errorf("set limits of %s: %w", name, err)
 		}

@@ -74,10 +74,12 @@ func (d *Bed) NewNode(pods ...Pod) (*Node, error) {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/api/v1/pods", func(w http.ResponseWriter, r *http.Request) {
-		if w.Header().Set("Content-Type", "application/json"); r.URL.Query().Has("watch") {
+		w.Header().Set("Content-Type", "application/json")
+		if r.URL.Query().Has("watch") {
 			<-r.Context().Done()
 			return
 		}
+
 		fmt.Fprintf(w, `{"kind": "PodList", "apiVersion": "v1", "items": [%s]}`, strings.Join(items, ","))
 	})
 	const kubeconfig = "/run/mooring-kubeconfig"

@@ -67,9 +67,12 @@ func startCallers(ctx context.Context, db *bed.Database, rows int) *callers {
 func (c *callers) askOnce(db *bed.Database, write bool) {
 	sql := "SELECT abalance FROM pgbench_accounts WHERE aid = 1"
 	c.mu.Lock()
-	if write = write && !c.reading; write {
+
+	write = write && !c.reading
+	if write {
 		sql = "INSERT INTO pgbench_history (tid, bid, aid, delta) VALUES (1, 1, 1, 0)"
 	}
+
 	c.mu.Unlock()
 	asked := time.Now()
 	err := ask("tcp", net.JoinHostPort(db.Address, strconv.Itoa(db.Port)), sql, answerWithin)

@@ -278,13 +278,18 @@ func (d *suite) begin(ctx context.Context, round []bed.Fault, leased bool) (*tri
 			return nil, err
 		}
 		again := len(idle) > 0
-		if idle, err = d.idle(ctx, t); err != nil {
+
+		idle, err = d.idle(ctx, t)
+		if err != nil {
 			t.close()
 			return nil, err
 		}
-		if d.beginning = min(time.Since(begun), slowestBeginning); len(idle) == 0 && time.Until(t.over) >= inForce {
+
+		d.beginning = min(time.Since(begun), slowestBeginning)
+		if len(idle) == 0 && time.Until(t.over) >= inForce {
 			return t, nil
 		}
+
 		t.close()
 		// Leases begin one after the other, and t.over is the end of the first.
 		time.Sleep(time.Until(t.over.Add(d.beginning + bed.RollbackLimit)))
@@ -337,12 +342,15 @@ func (d *suite) ready(ctx context.Context, round []bed.Fault) error {
 	// A PostgreSQL that cannot write its log ends. After a checkpoint it has nothing to write there
 	// while nobody changes anything.
 	unwritable := slices.ContainsFunc(round, func(f bed.Fault) bool { return f.Kind == "disk-read-only" })
-	if d.callers.onlyRead(unwritable); unwritable {
+
+	d.callers.onlyRead(unwritable)
+	if unwritable {
 		time.Sleep(answerWithin)
 		if _, err := d.Orders.Query(ctx, "CHECKPOINT"); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -112,7 +112,9 @@ func (d *suite) met(s *sign) bool {
 func (s *sign) counts(of kerneltest.HitsOf, do func()) bool {
 	if s.counter == nil {
 		var err error
-		if s.counter, err = kerneltest.OpenHitCounter(of); err != nil {
+
+		s.counter, err = kerneltest.OpenHitCounter(of)
+		if err != nil {
 			return false
 		}
 	}

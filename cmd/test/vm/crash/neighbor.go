@@ -63,9 +63,12 @@ func startWitnesses(ctx context.Context, db *bed.Database) (*witnesses, error) {
 		return nil, err
 	}
 	c := &witnesses{}
-	if c.machine, err = startClient(ctx, exec.CommandContext(ctx, "cat"), "%d\n"); err != nil {
+
+	c.machine, err = startClient(ctx, exec.CommandContext(ctx, "cat"), "%d\n")
+	if err != nil {
 		return nil, err
 	}
+
 	c.neighbour, err = startClient(ctx, sql, "UPDATE sbtest1 SET k = k + 1 WHERE id = %[1]d; SELECT id FROM sbtest1 WHERE id = %[1]d;\n")
 	return c, err
 }

@@ -25,17 +25,23 @@ func (d *suite) setUp(ctx context.Context) (err error) {
 	if err := d.checkNarrowed(); err != nil {
 		return err
 	}
-	if d.restarts, err = readRestarts(); err != nil {
+
+	d.restarts, err = readRestarts()
+	if err != nil {
 		return err
 	}
+
 	if err := errors.Join(
 		os.MkdirAll(bed.StateDir, 0o700), os.MkdirAll(keptState, 0o700), unix.Mount(keptState, bed.StateDir, "", unix.MS_BIND, ""),
 	); err != nil {
 		return fmt.Errorf("mount the agent's state directory: %w", err)
 	}
-	if d.Agent.Args, err = d.prepareCrash(ctx); err != nil {
+
+	d.Agent.Args, err = d.prepareCrash(ctx)
+	if err != nil {
 		return err
 	}
+
 	d.OnVolume, d.Fsync, d.KeepData, d.MoreEffects = true, true, d.restarts.happened(), volumeAndCommandEffects
 	if err := d.StartDatabases(ctx); err != nil {
 		return err

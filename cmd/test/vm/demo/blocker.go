@@ -46,9 +46,12 @@ func (d *demo) block(ctx context.Context) (err error) {
 		}
 	}
 	b := &d.blocked
-	if b.release, err = d.lockBranch(ctx); err != nil {
+
+	b.release, err = d.lockBranch(ctx)
+	if err != nil {
 		return err
 	}
+
 	if err := bed.Await(ctx, "the open transaction", func() (_ bool, err error) {
 		b.pid, err = d.QueryNumber(ctx, d.Orders,
 			"SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE state = 'idle in transaction' AND backend_xid IS NOT NULL")

@@ -79,7 +79,9 @@ func (s *suite) inject(ctx context.Context, trials ...trial) error {
 		if err == nil {
 			err = errors.Join(await(ctx, "the effect", t.active), s.stop(ctx, t))
 		}
-		if s.check(t.Kind+" takes effect and ends", err == nil); err != nil {
+
+		s.check(t.Kind+" takes effect and ends", err == nil)
+		if err != nil {
 			s.Logf("%v", err)
 			errs = append(errs, fmt.Errorf("%s: %w", t.Kind, err))
 		}

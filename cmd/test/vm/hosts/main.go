@@ -30,9 +30,11 @@ func main() {
 	var only []string
 	parts := []string{"statements", "bpf-faults", "limits", "faults", "pod"}
 	flag.Func("only", fmt.Sprint("run only this part, one of ", parts, "; repeatable"), func(part string) error {
-		if only = append(only, part); !slices.Contains(parts, part) {
+		only = append(only, part)
+		if !slices.Contains(parts, part) {
 			return errors.New("unknown part")
 		}
+
 		return nil
 	})
 	bed.Main(func(ctx context.Context, b *bed.Bed) int {

@@ -31,9 +31,12 @@ func (s *suite) onOldKernel(ctx context.Context, native bool) (err error) {
 	if err := errors.Join(err, bed.MountState(), s.MakeVolume()); err != nil {
 		return err
 	}
-	if s.Orders, err = s.StartDatabase(ctx, "orders", 1, 5432, dbserver.StartPostgres); err != nil {
+
+	s.Orders, err = s.StartDatabase(ctx, "orders", 1, 5432, dbserver.StartPostgres)
+	if err != nil {
 		return err
 	}
+
 	return errors.Join(
 		s.prepare(ctx),
 		s.part(ctx, "statements", s.startAgent, capabilities, s.monitor),

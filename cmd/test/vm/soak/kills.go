@@ -174,9 +174,12 @@ func (s *soak) callsOfAResize(ctx context.Context, calls *kerneltest.FatalCalls)
 		for len(asked) == 0 && sizeOf(s.Orders) != to {
 			runtime.Gosched()
 		}
-		if all[i], err = calls.Made(); err != nil {
+
+		all[i], err = calls.Made()
+		if err != nil {
 			return 0, err
 		}
+
 		if err := <-asked; err != nil && !bed.Rejected(err) {
 			return 0, fmt.Errorf("count the system calls of a resize: %w", err)
 		}

@@ -101,9 +101,11 @@ func (s *soak) resizes(ctx context.Context, times int) error {
 			case err == nil:
 				done++
 			case bed.Rejected(err):
-				if no++; no <= 5 {
+				no++
+				if no <= 5 {
 					s.Logf("refused: %v", err)
 				}
+
 				to = old
 			default:
 				return fmt.Errorf("resize %s from %v to %v: %w", db.Name, old, to, err)

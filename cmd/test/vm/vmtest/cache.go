@@ -106,9 +106,12 @@ func (c cache) kernel(name string) (kernel, error) {
 	if err != nil {
 		return kernel{}, fmt.Errorf("find kernel %q: %w", name, err)
 	}
-	if dir, err = filepath.Abs(dir); err != nil {
+
+	dir, err = filepath.Abs(dir)
+	if err != nil {
 		return kernel{}, fmt.Errorf("find kernel %q: %w", name, err)
 	}
+
 	releases, err := filepath.Glob(filepath.Join(dir, "lib/modules/*/modules.dep"))
 	if err != nil || len(releases) != 1 {
 		return kernel{}, fmt.Errorf("kernel folder %s: want one lib/modules/RELEASE/modules.dep, found %d", dir, len(releases))
@@ -136,15 +139,22 @@ type parts struct {
 
 func (c cache) parts(o options) (p parts, err error) {
 	guest := c.of(o.arch)
-	if p.qemu, err = guest.qemu(); err != nil {
+
+	p.qemu, err = guest.qemu()
+	if err != nil {
 		return p, err
 	}
-	if p.tools, err = c.rootfs(); err != nil {
+
+	p.tools, err = c.rootfs()
+	if err != nil {
 		return p, err
 	}
-	if p.kernel, err = guest.kernel(o.kernel); err != nil {
+
+	p.kernel, err = guest.kernel(o.kernel)
+	if err != nil {
 		return p, err
 	}
+
 	if o.systemd != "" {
 		p.rootfs, err = c.node(o.systemd)
 	} else {

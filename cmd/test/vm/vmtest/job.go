@@ -89,17 +89,22 @@ func planJob(o options, h hostView) (job, error) {
 		paths[shared] = false
 	}
 	for _, dir := range writableFolders(o, arguments) {
-		if dir, err = filepath.Abs(dir); err != nil {
+		dir, err = filepath.Abs(dir)
+		if err != nil {
 			return job{}, fmt.Errorf("find folder for output: %w", err)
 		}
+
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return job{}, fmt.Errorf("make folder for output: %w", err)
 		}
 		paths[dir] = true
 	}
-	if j.Shares, err = shares(paths, h); err != nil {
+
+	j.Shares, err = shares(paths, h)
+	if err != nil {
 		return job{}, err
 	}
+
 	return j, nil
 }
 

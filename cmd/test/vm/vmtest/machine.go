@@ -61,9 +61,12 @@ func newMachine(o options, j job, k kernel, tools, qemu string) (_ *machine, err
 			m.remove()
 		}
 	}()
-	if m.console, err = os.Create(m.devices.console); err != nil {
+
+	m.console, err = os.Create(m.devices.console)
+	if err != nil {
 		return nil, fmt.Errorf("make console file: %w", err)
 	}
+
 	if j.Scratch {
 		m.devices.scratch = filepath.Join(dir, "scratch")
 		if err := makeScratch(m.devices.scratch, tools, o.disk); err != nil {
@@ -71,7 +74,8 @@ func newMachine(o options, j job, k kernel, tools, qemu string) (_ *machine, err
 		}
 	}
 	if o.image != "" {
-		if m.devices.image, err = imageFile(o.image); err != nil {
+		m.devices.image, err = imageFile(o.image)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -41,7 +41,9 @@ func newImportCommand(c *plugin.Client) *cobra.Command {
 			}
 			if memoryLimit != "" {
 				limit, err := resource.ParseQuantity(memoryLimit)
-				if o.MemoryLimit = limit.Value(); err != nil || o.MemoryLimit < 1<<20 {
+
+				o.MemoryLimit = limit.Value()
+				if err != nil || o.MemoryLimit < 1<<20 {
 					return fmt.Errorf("chaos import: --memory-limit %q must be a size such as 4Gi", memoryLimit)
 				}
 			}

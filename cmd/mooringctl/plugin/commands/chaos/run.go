@@ -105,7 +105,8 @@ func run(ctx context.Context, c *plugin.Client, fs *pflag.FlagSet, f runOptions)
 		return err
 	}
 	if f.template != "" {
-		if x.Spec, err = fromTemplate(ctx, c, s, f); err != nil {
+		x.Spec, err = fromTemplate(ctx, c, s, f)
+		if err != nil {
 			return err
 		}
 	}
@@ -174,7 +175,9 @@ func (f runOptions) experiment(fs *pflag.FlagSet) (*v1alpha1.ChaosExperiment, er
 	}
 	if f.fault != "" {
 		var err error
-		if x.Spec.Fault, err = specflags.ParseFault(f.fault, f.set); err != nil {
+
+		x.Spec.Fault, err = specflags.ParseFault(f.fault, f.set)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -78,9 +78,11 @@ func TestWatchingOutlastsAnAPIServerThatGoesAway(t *testing.T) {
 	tries := 0
 	hooks := plugintest.Controller(t, plugintest.ExperimentStatus(v1alpha1.ExperimentRecovered))
 	hooks.Watch = func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) (watch.Interface, error) {
-		if tries++; tries <= 3 {
+		tries++
+		if tries <= 3 {
 			return nil, errors.New("connection refused")
 		}
+
 		return w.Watch(ctx, l, o...)
 	}
 	_, errs, err := plugintest.NewCluster(t, hooks).Run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze", "--duration", "2s", "--watch")

@@ -34,13 +34,17 @@ func command(c *plugin.Client, t v1alpha1.QueryType, cmd *cobra.Command, run fun
 			return plugin.Invalidf("%s does not support --all-namespaces: select one with -n", cmd.Name())
 		}
 		if len(args) > 0 {
-			if r.spec.Pod = strings.TrimPrefix(args[0], "pod/"); r.spec.Pod == "" || strings.Contains(r.spec.Pod, "/") {
+			r.spec.Pod = strings.TrimPrefix(args[0], "pod/")
+			if r.spec.Pod == "" || strings.Contains(r.spec.Pod, "/") {
 				return plugin.Invalidf("%q is not a pod name: use -n for a namespace and --policy for a policy", args[0])
 			}
 		}
-		if r.session, err = c.Open(); err != nil {
+
+		r.session, err = c.Open()
+		if err != nil {
 			return err
 		}
+
 		return run(cmd.Context(), r)
 	}
 	return cmd

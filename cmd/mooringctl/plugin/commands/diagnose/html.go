@@ -22,9 +22,12 @@ func (r *request) exportHTML(ctx context.Context) error {
 		return err
 	}
 	spec, end := r.spec, r.Now()
-	if spec.Type = v1alpha1.QueryPeriod; spec.At != nil {
+
+	spec.Type = v1alpha1.QueryPeriod
+	if spec.At != nil {
 		end = spec.At.Time
 	}
+
 	var periods []*page.Period
 	var missing []string
 	for _, spec.Pod = range pods {
@@ -55,10 +58,13 @@ func (r *request) selectedPods(ctx context.Context) (pods []string, _ error) {
 		pods = append(pods, in.Name[:strings.IndexAny(in.Name+" ", " /")]) // a container or node can follow
 	}
 	slices.Sort(pods)
-	if pods = slices.Compact(pods); len(pods) == 0 || len(pods) > maxExported {
+
+	pods = slices.Compact(pods)
+	if len(pods) == 0 || len(pods) > maxExported {
 		return nil, plugin.Failf("%d database pods are selected%s, and -o html takes 1 to %d: name a pod or another policy",
 			len(pods), r.InNamespace(r.session), maxExported)
 	}
+
 	return pods, nil
 }
 

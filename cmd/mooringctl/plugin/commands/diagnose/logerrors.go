@@ -33,7 +33,8 @@ var (
 // tickets, so they have no values.
 func errorLines(log string) (lines []string) {
 	for line := range strings.Lines(log) {
-		if line = plainLine(line); serverError.MatchString(line) && !clientText.MatchString(line) {
+		line = plainLine(line)
+		if serverError.MatchString(line) && !clientText.MatchString(line) {
 			lines = append(lines, state.Truncate(withoutValues(screen.OneLine(line)), maxLogLine, "…"))
 		}
 	}

@@ -27,7 +27,8 @@ func NewQueryPlanCommand(c *plugin.Client) *cobra.Command {
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			r := &request{Client: c, spec: v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryPlan, Digest: args[1]}}
-			switch r.spec.Pod = strings.TrimPrefix(args[0], "pod/"); {
+			r.spec.Pod = strings.TrimPrefix(args[0], "pod/")
+			switch {
 			case c.AllNamespaces:
 				return plugin.Invalidf("query-plan does not support --all-namespaces: select one with -n")
 			case r.spec.Pod == "" || strings.Contains(r.spec.Pod, "/"):
@@ -35,9 +36,12 @@ func NewQueryPlanCommand(c *plugin.Client) *cobra.Command {
 			case !agentpb.IsStatement(r.spec.Digest): // SQL must not reach the API server
 				return plugin.Invalidf("DIGEST must be the 16 hexadecimal digits that diagnose shows for a statement, not SQL")
 			}
-			if r.session, err = c.Open(); err != nil {
+
+			r.session, err = c.Open()
+			if err != nil {
 				return err
 			}
+
 			reply, err := r.send(cmd.Context())
 			if err != nil {
 				return err

@@ -128,7 +128,9 @@ func (r *request) searchRecords(ctx context.Context, limit int) (all *query.Reco
 		} else {
 			all.AddFailures(page)
 		}
-		if all.Records, missing = append(all.Records, found...), missing-len(found); !more {
+
+		all.Records, missing = append(all.Records, found...), missing-len(found)
+		if !more {
 			return all, nil
 		}
 	}

@@ -27,7 +27,9 @@ func withRecords(t *testing.T, n int, user string) *plugintest.Cluster {
 			if before := spec.Records.Before; before != nil && !end.Before(before.Time) {
 				continue
 			}
-			if reply.Matched++; len(reply.Records) < int(spec.Records.Limit) {
+
+			reply.Matched++
+			if len(reply.Records) < int(spec.Records.Limit) {
 				x := &agentpb.Record{Time: timestamppb.New(end), User: user, Rows: uint64(i), Tags: map[string]string{"route": user}}
 				reply.Records = append(reply.Records, query.Record{Member: "orders-0", Record: query.Message[*agentpb.Record]{Value: x}})
 			}

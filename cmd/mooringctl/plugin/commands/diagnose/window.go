@@ -54,9 +54,12 @@ func (l *length) Set(text string) (err error) {
 		l.Duration = time.Duration(days) * day
 		return nil
 	}
-	if l.Duration, err = time.ParseDuration(text); err != nil {
+
+	l.Duration, err = time.ParseDuration(text)
+	if err != nil {
 		return errors.New("use a duration such as 15m, 8h or 7d")
 	}
+
 	return nil
 }
 

@@ -33,7 +33,9 @@ func explainFile(ctx context.Context, c *plugin.Client, fs *pflag.FlagSet, f opt
 		if !d.IsMooring() {
 			continue
 		}
-		if objects[i], err = d.Decode(); err != nil {
+
+		objects[i], err = d.Decode()
+		if err != nil {
 			errs = append(errs, err)
 		} else if t, ok := objects[i].(*v1alpha1.ChaosTemplate); ok {
 			templates = append(templates, t)

@@ -51,7 +51,8 @@ func explainSchedule(ctx context.Context, c *plugin.Client, d *v1alpha1.ChaosSch
 	}
 	var length time.Duration // only the controller computes the length of a workflow
 	if e := d.Spec.Experiment; e != nil {
-		if length = e.Duration.Duration; e.Canary != nil {
+		length = e.Duration.Duration
+		if e.Canary != nil {
 			length += faultspec.CanaryStartWithin
 		}
 	}

@@ -26,9 +26,12 @@ func explainWorkflow(ctx context.Context, c *plugin.Client, name string, w *v1al
 		if err != nil {
 			return s, fmt.Errorf("experiment %q: %w", x.Name, err)
 		}
-		if experiments[x.Name], err = explainExperiment("experiment "+x.Name, &spec); err != nil {
+
+		experiments[x.Name], err = explainExperiment("experiment "+x.Name, &spec)
+		if err != nil {
 			return s, err
 		}
+
 		lengths[x.Name] = spec.Duration.Duration
 	}
 	s.addf("Steps: %d, run in sequence", len(w.Spec.Steps))

@@ -48,7 +48,9 @@ func describeInstances(ctx context.Context, c *plugin.Client, s *plugin.Session,
 	}
 	for _, in := range all {
 		var silent error
-		if in.Agent, silent = readAgentMetrics(ctx, c, s, in); silent != nil {
+
+		in.Agent, silent = readAgentMetrics(ctx, c, s, in)
+		if silent != nil {
 			fmt.Fprintf(c.ErrOut, "cannot show agent measurements for %s: %v\n", in.Pod, silent)
 		}
 	}

@@ -149,9 +149,11 @@ func listInstances(ctx context.Context, c *plugin.Client, s *plugin.Session, sel
 	for _, p := range policies {
 		var pods map[string]*corev1.Pod
 		if sizes || !selector.Empty() {
-			if pods, err = podsOf(ctx, c, s, p, selector); err != nil && !selector.Empty() {
+			pods, err = podsOf(ctx, c, s, p, selector)
+			if err != nil && !selector.Empty() {
 				return nil, nil, err
 			}
+
 			if err != nil {
 				fmt.Fprintf(c.ErrOut, "cannot show limits: %v\n", err)
 				sizes = false

@@ -32,9 +32,12 @@ func printAudit(t io.Writer, x report.InspectedCluster, wide bool) {
 		if cut := len(check.Items) - briefItems; cut > 0 && !wide {
 			check.Items, check.Omitted = check.Items[:briefItems], check.Omitted+cut
 		}
-		if lines = append(lines, itemLines(check.Items)...); check.Omitted > 0 {
+
+		lines = append(lines, itemLines(check.Items)...)
+		if check.Omitted > 0 {
 			lines = append(lines, "- "+check.More())
 		}
+
 		check.Evidence = append(lines, itemLines(check.Exempt)...)
 		printCheck(t, check.InspectionCheck)
 	}

@@ -108,9 +108,12 @@ func fetch(ctx context.Context, c *plugin.Client, o options) (*report.Inspection
 		result := &report.Inspection{}
 		bounded, cancel := c.WithTimeout(ctx)
 		err := query.Do(bounded, s, namespace, spec, result)
-		if cancel(); err != nil {
+
+		cancel()
+		if err != nil {
 			return nil, c.APIError("inspect", fmt.Errorf("%w%s", err, c.NamespaceHint()))
 		}
+
 		if !result.Running || !wait {
 			return result, nil
 		}

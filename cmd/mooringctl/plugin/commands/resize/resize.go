@@ -162,9 +162,12 @@ func (f options) resize(fs *pflag.FlagSet) (*v1alpha1.InstanceResize, error) {
 	}
 	r.Spec.AcceptRisks = f.acceptRisks
 	var err error
-	if r.Spec.Soak, err = specflags.ParseSoak(f.soak, f.guards); err != nil {
+
+	r.Spec.Soak, err = specflags.ParseSoak(f.soak, f.guards)
+	if err != nil {
 		return nil, err
 	}
+
 	switch f.approval {
 	case "":
 	case "none", "primary", "each":

@@ -31,8 +31,11 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 					if !slices.ContainsFunc(r.Status.Targets, func(t v1alpha1.ResizeTargetStatus) bool { return t.Pod == pod }) {
 						return "", plugin.Invalidf("resize %s has no instance %q", r.Name, pod)
 					}
-				} else if pod = r.Status.Next; pod == "" {
-					return "", plugin.Failf("resize %s is not waiting for approval: to approve a pod in advance, run `%s resize approve %s POD`", r.Name, c.Name, r.Name)
+				} else {
+					pod = r.Status.Next
+					if pod == "" {
+						return "", plugin.Failf("resize %s is not waiting for approval: to approve a pod in advance, run `%s resize approve %s POD`", r.Name, c.Name, r.Name)
+					}
 				}
 				switch {
 				case !slices.Contains(r.Spec.Approved, pod):

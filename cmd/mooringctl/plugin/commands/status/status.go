@@ -115,9 +115,12 @@ func systemStatus(ctx context.Context, c *plugin.Client, s *plugin.Session, o *O
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	var err error
-	if o.Controller, err = readController(ctx, c, s); err == nil {
+
+	o.Controller, err = readController(ctx, c, s)
+	if err == nil {
 		o.Agents, err = readAgents(ctx, c, s)
 	}
+
 	o.Namespace = c.SystemNamespace
 	if apierrors.IsForbidden(err) {
 		o.notChecked("the controller and agents", c.APIError("read "+c.SystemNamespace, err))
@@ -189,9 +192,12 @@ func workStatus(ctx context.Context, c *plugin.Client, s *plugin.Session, o *Ove
 		return nil
 	}
 	o.Halted = halted(ctx, c, s)
-	if o.Policies, err = resources.List(ctx, c, s, resources.Known("policies")); err != nil {
+
+	o.Policies, err = resources.List(ctx, c, s, resources.Known("policies"))
+	if err != nil {
 		return err
 	}
+
 	for _, x := range []struct {
 		what string
 		into *[]client.Object

@@ -116,9 +116,11 @@ func vpa(margin float64) replay.Scaler {
 	usage, start := model.NewAggregateContainerState(), time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	var sum int64
 	return func(second int, used, _, limit int64) int64 {
-		if sum += used; second%60 != 59 {
+		sum += used
+		if second%60 != 59 {
 			return limit
 		}
+
 		age := time.Duration(second) * time.Second
 		usage.AddSample(&model.ContainerUsageSample{
 			MeasureStart: start.Add(age), Usage: model.ResourceAmount(sum / 60), Resource: model.ResourceCPU,
