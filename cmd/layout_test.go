@@ -59,11 +59,6 @@ func packages(t *testing.T) []pkg {
 	}
 }
 
-
-
-
-
-
 func TestEveryPackageHasADocComment(t *testing.T) {
 	for _, p := range packages(t) {
 		if len(p.GoFiles) == 0 {

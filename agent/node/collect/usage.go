@@ -96,11 +96,11 @@ func (u *Usage) ReportPeers(next *state.Snapshot) error {
 	return errors.Join(errs...)
 }
 
-// OpenLatency attaches the block I/O and fsync latency probes unless mode is "off", and returns their capabilities.
-func (u *Usage) OpenLatency(mode string) []state.Capability {
+// OpenLatency attaches the block I/O and fsync latency probes unless the setting is "off", and returns their capabilities.
+func (u *Usage) OpenLatency(setting string) []state.Capability {
 	block, fsync := errors.New("switched off by --probe=off"), errors.New("switched off by --probe=off")
 	mode, seen := probe.ModeFentry, "attached and verified"
-	if mode != "off" {
+	if setting != "off" {
 		var err error
 
 		u.latency, err = iolatency.OpenIOLatency(nearestExistingDir(u.host.StateDir()))
