@@ -278,6 +278,8 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 		"instanceresizes  create,delete", "instanceresizes  patch", "verticalpodautoscalers  list",
 		"statefulsets  get", "databasesizes  get,create,update,delete",
 		"diagnosticqueries  get,watch,delete", "diagnosticqueries/status  patch", "namespaces  get",
+		"namespaces  list", "persistentvolumeclaims  list", "persistentvolumes  list",
+		"storageclasses  list", "csidrivers  list", "csinodes  list", "csistoragecapacities  list",
 		"backups  list", "physicalbackups  list", "mysqlbackups  list", "vitessbackups  list", "perconapgbackups  list",
 		"perconaxtradbclusterbackups  list", "perconaservermysqlbackups  list", "perconaservermongodbbackups  list",
 	}, lines("ClusterRole mooring-controller"))

@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QueryType is the command that a DiagnosticQuery serves.
 //
-// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Capacity;Fit;Loss
 type QueryType string
 
 // Types of queries.
@@ -27,6 +27,12 @@ const (
 	QueryRecords QueryType = "Records"
 	// QueryMetrics has metrics of agents or of the controller.
 	QueryMetrics QueryType = "Metrics"
+	// QueryCapacity has the allocation and usage of pools, nodes and volumes.
+	QueryCapacity QueryType = "Capacity"
+	// QueryFit finds the nodes for a pod or for new workloads.
+	QueryFit QueryType = "Fit"
+	// QueryLoss predicts what survives the loss of nodes.
+	QueryLoss QueryType = "Loss"
 )
 
 // DiagnosticQuery is a short-lived request of kubectl mooring for live data about the databases in its namespace.
@@ -70,8 +76,8 @@ type DiagnosticQuerySpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	Digest string `json:"digest,omitempty"`
-	// allNamespaces extends Inspect, Audit and Fleet to all namespaces. It is accepted only in the controller's
-	// namespace.
+	// allNamespaces extends Inspect, Audit, Fleet, Capacity and Loss to all namespaces. It is accepted only in the
+	// controller's namespace.
 	// +optional
 	AllNamespaces bool `json:"allNamespaces,omitempty"`
 	// refresh makes Audit read the servers again. Otherwise their results can be a day old.
@@ -95,6 +101,17 @@ type DiagnosticQuerySpec struct {
 	// metrics selects the data of a query of type Metrics, which is accepted only in the controller's namespace.
 	// +optional
 	Metrics *MetricsSelection `json:"metrics,omitempty"`
+	// pool restricts Capacity, Fit and Loss to the nodes of one NodePool.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Pool string `json:"pool,omitempty"`
+	// fit is the question of a query of type Fit.
+	// +optional
+	Fit *FitRequest `json:"fit,omitempty"`
+	// without selects the nodes that a query of type Loss assumes to be lost, like the flag --without.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Without string `json:"without,omitempty"`
 	// publicKey is the P-256 key for which the reply is encrypted.
 	// +required
 	// +kubebuilder:validation:MaxLength=128

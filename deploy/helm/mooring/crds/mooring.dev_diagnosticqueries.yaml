@@ -52,8 +52,8 @@ spec:
             properties:
               allNamespaces:
                 description: |-
-                  allNamespaces extends Inspect, Audit and Fleet to all namespaces. It is accepted only in the controller's
-                  namespace.
+                  allNamespaces extends Inspect, Audit, Fleet, Capacity and Loss to all namespaces. It is accepted only in the
+                  controller's namespace.
                 type: boolean
               at:
                 description: |-
@@ -76,6 +76,36 @@ spec:
                   statement, and selects that of Plan.
                 maxLength: 64
                 type: string
+              fit:
+                description: fit is the question of a query of type Fit.
+                properties:
+                  cpu:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: cpu is the new CPU limit of the pod's database container.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  memory:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: memory is the new memory limit of that container.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  storage:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: storage is the new size of its data volume.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  workloads:
+                    description: workloads has the scheduling constraints of new pods
+                      and their claims, as JSON. It is not encrypted.
+                    maxLength: 524288
+                    type: string
+                type: object
               metrics:
                 description: metrics selects the data of a query of type Metrics,
                   which is accepted only in the controller's namespace.
@@ -107,6 +137,11 @@ spec:
                 type: string
               policy:
                 description: policy restricts the query to the pods of one DatabasePolicy.
+                maxLength: 253
+                type: string
+              pool:
+                description: pool restricts Capacity, Fit and Loss to the nodes of
+                  one NodePool.
                 maxLength: 253
                 type: string
               publicKey:
@@ -215,6 +250,9 @@ spec:
                 - Plan
                 - Records
                 - Metrics
+                - Capacity
+                - Fit
+                - Loss
                 type: string
               windowSeconds:
                 description: windowSeconds is the length of that window. Defaults
@@ -223,6 +261,11 @@ spec:
                 maximum: 1209600
                 minimum: 30
                 type: integer
+              without:
+                description: without selects the nodes that a query of type Loss assumes
+                  to be lost, like the flag --without.
+                maxLength: 1024
+                type: string
             required:
             - publicKey
             - type

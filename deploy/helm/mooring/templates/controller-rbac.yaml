@@ -38,6 +38,13 @@ rules:
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list, watch]
+# Where pods and their volumes fit: for kubectl mooring capacity, the nodes that messages suggest, and volume expansion.
+- apiGroups: [""]
+  resources: [namespaces, persistentvolumeclaims, persistentvolumes]
+  verbs: [list]
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses, csidrivers, csinodes, csistoragecapacities]
+  verbs: [list]
 # What the experiments of workflows are made of.
 - apiGroups: [mooring.dev]
   resources: [chaostemplates]
