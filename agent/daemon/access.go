@@ -26,6 +26,7 @@ var controllerMethods = map[string]bool{
 	// These return statement text, users and clients. The controller passes them only to authorized users.
 	agentpb.Agent_Diagnose_FullMethodName:              true,
 	agentpb.Agent_History_FullMethodName:               true,
+	agentpb.Agent_IndexWorkload_FullMethodName:         true,
 	agentpb.Agent_Sessions_FullMethodName:              true,
 	agentpb.Plans_QueryPlan_FullMethodName:             true,
 	agentpb.StoredRecords_SearchRecords_FullMethodName: true,

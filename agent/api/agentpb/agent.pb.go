@@ -14056,7 +14056,7 @@ var File_agent_proto protoreflect.FileDescriptor
 
 const file_agent_proto_rawDesc = "" +
 	"\n" +
-	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x10inspection.proto\"\xff\x06\n" +
+	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\rindexes.proto\x1a\x10inspection.proto\"\xff\x06\n" +
 	"\fApplyRequest\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12;\n" +
@@ -15409,7 +15409,8 @@ const file_agent_proto_rawDesc = "" +
 	"compressed\x12\x1a\n" +
 	"\btextless\x18\x03 \x01(\x04R\btextless\x12\x16\n" +
 	"\x06paused\x18\x04 \x01(\x04R\x06paused\x12\x16\n" +
-	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xc7\t\n" +
+	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xa6\n" +
+	"\n" +
 	"\x05Agent\x12E\n" +
 	"\x05Apply\x12\x1e.mooring.agent.v1.ApplyRequest\x1a\x1c.mooring.agent.v1.ApplyReply\x12H\n" +
 	"\x06Status\x12\x1f.mooring.agent.v1.StatusRequest\x1a\x1d.mooring.agent.v1.StatusReply\x12H\n" +
@@ -15426,7 +15427,8 @@ const file_agent_proto_rawDesc = "" +
 	"\aRecords\x12 .mooring.agent.v1.RecordsRequest\x1a\x18.mooring.agent.v1.Record0\x01\x12E\n" +
 	"\x05Reach\x12\x1e.mooring.agent.v1.ReachRequest\x1a\x1c.mooring.agent.v1.ReachReply\x12E\n" +
 	"\x05Where\x12\x1e.mooring.agent.v1.WhereRequest\x1a\x1c.mooring.agent.v1.WhereReply\x12K\n" +
-	"\aMetrics\x12 .mooring.agent.v1.MetricsRequest\x1a\x1e.mooring.agent.v1.MetricsReply2j\n" +
+	"\aMetrics\x12 .mooring.agent.v1.MetricsRequest\x1a\x1e.mooring.agent.v1.MetricsReply\x12]\n" +
+	"\rIndexWorkload\x12&.mooring.agent.v1.IndexWorkloadRequest\x1a$.mooring.agent.v1.IndexWorkloadReply2j\n" +
 	"\x06Shards\x12`\n" +
 	"\x0eSetComparisons\x12'.mooring.agent.v1.SetComparisonsRequest\x1a%.mooring.agent.v1.SetComparisonsReplyB2Z0github.com/mooring-dev/mooring/agent/api/agentpbb\x06proto3"
 
@@ -15618,6 +15620,8 @@ var file_agent_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),   // 170: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil), // 171: google.protobuf.Timestamp
 	(*InspectionPolicy)(nil),      // 172: mooring.agent.v1.InspectionPolicy
+	(*IndexWorkloadRequest)(nil),  // 173: mooring.agent.v1.IndexWorkloadRequest
+	(*IndexWorkloadReply)(nil),    // 174: mooring.agent.v1.IndexWorkloadReply
 }
 var file_agent_proto_depIdxs = []int32{
 	31,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -15961,26 +15965,28 @@ var file_agent_proto_depIdxs = []int32{
 	136, // 338: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
 	150, // 339: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
 	4,   // 340: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
-	54,  // 341: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
-	18,  // 342: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	41,  // 343: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	41,  // 344: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	40,  // 345: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	96,  // 346: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	107, // 347: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	78,  // 348: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	125, // 349: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	129, // 350: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	132, // 351: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	144, // 352: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	117, // 353: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	86,  // 354: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	137, // 355: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	151, // 356: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	5,   // 357: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
-	55,  // 358: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
-	342, // [342:359] is the sub-list for method output_type
-	325, // [325:342] is the sub-list for method input_type
+	173, // 341: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
+	54,  // 342: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
+	18,  // 343: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	41,  // 344: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	41,  // 345: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	40,  // 346: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	96,  // 347: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	107, // 348: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	78,  // 349: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	125, // 350: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	129, // 351: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	132, // 352: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	144, // 353: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	117, // 354: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	86,  // 355: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	137, // 356: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	151, // 357: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	5,   // 358: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
+	174, // 359: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
+	55,  // 360: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
+	343, // [343:361] is the sub-list for method output_type
+	325, // [325:343] is the sub-list for method input_type
 	325, // [325:325] is the sub-list for extension type_name
 	325, // [325:325] is the sub-list for extension extendee
 	0,   // [0:325] is the sub-list for field type_name
@@ -15991,6 +15997,7 @@ func file_agent_proto_init() {
 	if File_agent_proto != nil {
 		return
 	}
+	file_indexes_proto_init()
 	file_inspection_proto_init()
 	file_agent_proto_msgTypes[0].OneofWrappers = []any{
 		(*ApplyRequest_Placement)(nil),

@@ -28,22 +28,23 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Agent_Apply_FullMethodName        = "/mooring.agent.v1.Agent/Apply"
-	Agent_Status_FullMethodName       = "/mooring.agent.v1.Agent/Status"
-	Agent_Watch_FullMethodName        = "/mooring.agent.v1.Agent/Watch"
-	Agent_Capabilities_FullMethodName = "/mooring.agent.v1.Agent/Capabilities"
-	Agent_Counters_FullMethodName     = "/mooring.agent.v1.Agent/Counters"
-	Agent_Explain_FullMethodName      = "/mooring.agent.v1.Agent/Explain"
-	Agent_Sessions_FullMethodName     = "/mooring.agent.v1.Agent/Sessions"
-	Agent_Profile_FullMethodName      = "/mooring.agent.v1.Agent/Profile"
-	Agent_Plan_FullMethodName         = "/mooring.agent.v1.Agent/Plan"
-	Agent_Advise_FullMethodName       = "/mooring.agent.v1.Agent/Advise"
-	Agent_History_FullMethodName      = "/mooring.agent.v1.Agent/History"
-	Agent_Diagnose_FullMethodName     = "/mooring.agent.v1.Agent/Diagnose"
-	Agent_Records_FullMethodName      = "/mooring.agent.v1.Agent/Records"
-	Agent_Reach_FullMethodName        = "/mooring.agent.v1.Agent/Reach"
-	Agent_Where_FullMethodName        = "/mooring.agent.v1.Agent/Where"
-	Agent_Metrics_FullMethodName      = "/mooring.agent.v1.Agent/Metrics"
+	Agent_Apply_FullMethodName         = "/mooring.agent.v1.Agent/Apply"
+	Agent_Status_FullMethodName        = "/mooring.agent.v1.Agent/Status"
+	Agent_Watch_FullMethodName         = "/mooring.agent.v1.Agent/Watch"
+	Agent_Capabilities_FullMethodName  = "/mooring.agent.v1.Agent/Capabilities"
+	Agent_Counters_FullMethodName      = "/mooring.agent.v1.Agent/Counters"
+	Agent_Explain_FullMethodName       = "/mooring.agent.v1.Agent/Explain"
+	Agent_Sessions_FullMethodName      = "/mooring.agent.v1.Agent/Sessions"
+	Agent_Profile_FullMethodName       = "/mooring.agent.v1.Agent/Profile"
+	Agent_Plan_FullMethodName          = "/mooring.agent.v1.Agent/Plan"
+	Agent_Advise_FullMethodName        = "/mooring.agent.v1.Agent/Advise"
+	Agent_History_FullMethodName       = "/mooring.agent.v1.Agent/History"
+	Agent_Diagnose_FullMethodName      = "/mooring.agent.v1.Agent/Diagnose"
+	Agent_Records_FullMethodName       = "/mooring.agent.v1.Agent/Records"
+	Agent_Reach_FullMethodName         = "/mooring.agent.v1.Agent/Reach"
+	Agent_Where_FullMethodName         = "/mooring.agent.v1.Agent/Where"
+	Agent_Metrics_FullMethodName       = "/mooring.agent.v1.Agent/Metrics"
+	Agent_IndexWorkload_FullMethodName = "/mooring.agent.v1.Agent/IndexWorkload"
 )
 
 // AgentClient is the client API for Agent service.
@@ -93,6 +94,8 @@ type AgentClient interface {
 	Where(ctx context.Context, in *WhereRequest, opts ...grpc.CallOption) (*WhereReply, error)
 	// Metrics returns some of the metrics that a scrape without a token gets.
 	Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsReply, error)
+	// IndexWorkload returns the index advice for all tracked statements of one instance, with their rates.
+	IndexWorkload(ctx context.Context, in *IndexWorkloadRequest, opts ...grpc.CallOption) (*IndexWorkloadReply, error)
 }
 
 type agentClient struct {
@@ -281,6 +284,16 @@ func (c *agentClient) Metrics(ctx context.Context, in *MetricsRequest, opts ...g
 	return out, nil
 }
 
+func (c *agentClient) IndexWorkload(ctx context.Context, in *IndexWorkloadRequest, opts ...grpc.CallOption) (*IndexWorkloadReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(IndexWorkloadReply)
+	err := c.cc.Invoke(ctx, Agent_IndexWorkload_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AgentServer is the server API for Agent service.
 // All implementations must embed UnimplementedAgentServer
 // for forward compatibility.
@@ -328,6 +341,8 @@ type AgentServer interface {
 	Where(context.Context, *WhereRequest) (*WhereReply, error)
 	// Metrics returns some of the metrics that a scrape without a token gets.
 	Metrics(context.Context, *MetricsRequest) (*MetricsReply, error)
+	// IndexWorkload returns the index advice for all tracked statements of one instance, with their rates.
+	IndexWorkload(context.Context, *IndexWorkloadRequest) (*IndexWorkloadReply, error)
 	mustEmbedUnimplementedAgentServer()
 }
 
@@ -385,6 +400,9 @@ func (UnimplementedAgentServer) Where(context.Context, *WhereRequest) (*WhereRep
 }
 func (UnimplementedAgentServer) Metrics(context.Context, *MetricsRequest) (*MetricsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Metrics not implemented")
+}
+func (UnimplementedAgentServer) IndexWorkload(context.Context, *IndexWorkloadRequest) (*IndexWorkloadReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method IndexWorkload not implemented")
 }
 func (UnimplementedAgentServer) mustEmbedUnimplementedAgentServer() {}
 func (UnimplementedAgentServer) testEmbeddedByValue()               {}
@@ -681,6 +699,24 @@ func _Agent_Metrics_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Agent_IndexWorkload_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(IndexWorkloadRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).IndexWorkload(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_IndexWorkload_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).IndexWorkload(ctx, req.(*IndexWorkloadRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Agent_ServiceDesc is the grpc.ServiceDesc for Agent service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -743,6 +779,10 @@ var Agent_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Metrics",
 			Handler:    _Agent_Metrics_Handler,
+		},
+		{
+			MethodName: "IndexWorkload",
+			Handler:    _Agent_IndexWorkload_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -30,6 +30,7 @@ func TestProtocolIsCompatibleWithReleases(t *testing.T) {
 	now := append(contract(File_agent_proto), contract(File_plans_proto)...)
 	now = append(now, contract(File_inspection_proto)...)
 	now = append(now, contract(File_records_proto)...)
+	now = append(now, contract(File_indexes_proto)...)
 	if *update {
 		require.NoError(t, os.WriteFile(file, []byte(strings.Join(now, "\n")+"\n"), 0o644))
 	}

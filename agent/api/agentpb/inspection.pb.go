@@ -369,7 +369,9 @@ type InspectReply struct {
 	// known_since is the time from which the agent knows all changes.
 	KnownSince *timestamppb.Timestamp `protobuf:"bytes,20,opt,name=known_since,json=knownSince,proto3" json:"known_since,omitempty"`
 	// changes_lost is true if it has lost some from the requested period.
-	ChangesLost   bool `protobuf:"varint,21,opt,name=changes_lost,json=changesLost,proto3" json:"changes_lost,omitempty"`
+	ChangesLost bool `protobuf:"varint,21,opt,name=changes_lost,json=changesLost,proto3" json:"changes_lost,omitempty"`
+	// indexes is absent for an engine without indexes, and for an agent that does not verify its counts of their use.
+	Indexes       *IndexSurvey `protobuf:"bytes,30,opt,name=indexes,proto3" json:"indexes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -472,6 +474,13 @@ func (x *InspectReply) GetChangesLost() bool {
 		return x.ChangesLost
 	}
 	return false
+}
+
+func (x *InspectReply) GetIndexes() *IndexSurvey {
+	if x != nil {
+		return x.Indexes
+	}
+	return nil
 }
 
 // CheckResult is the result of one rule.
@@ -759,7 +768,7 @@ var File_inspection_proto protoreflect.FileDescriptor
 
 const file_inspection_proto_rawDesc = "" +
 	"\n" +
-	"\x10inspection.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa2\a\n" +
+	"\x10inspection.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\rindexes.proto\"\xa2\a\n" +
 	"\x10InspectionPolicy\x12e\n" +
 	"\x11expected_settings\x18\x01 \x03(\v28.mooring.agent.v1.InspectionPolicy.ExpectedSettingsEntryR\x10expectedSettings\x12)\n" +
 	"\x10expected_version\x18\x02 \x01(\tR\x0fexpectedVersion\x12%\n" +
@@ -801,7 +810,7 @@ const file_inspection_proto_rawDesc = "" +
 	"not_before\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x12\x18\n" +
 	"\arefresh\x18\x04 \x01(\bR\arefresh\x12?\n" +
 	"\rchanges_since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\fchangesSince\x12\x17\n" +
-	"\ano_text\x18\x06 \x01(\bR\x06noText\"\xa8\x04\n" +
+	"\ano_text\x18\x06 \x01(\bR\x06noText\"\xe1\x04\n" +
 	"\fInspectReply\x12 \n" +
 	"\vunavailable\x18\x01 \x01(\tR\vunavailable\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\bR\arunning\x12.\n" +
@@ -813,7 +822,8 @@ const file_inspection_proto_rawDesc = "" +
 	"\achanges\x18\b \x03(\v2\".mooring.agent.v1.InspectionChangeR\achanges\x12;\n" +
 	"\vknown_since\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"knownSince\x12!\n" +
-	"\fchanges_lost\x18\x15 \x01(\bR\vchangesLost\x1a;\n" +
+	"\fchanges_lost\x18\x15 \x01(\bR\vchangesLost\x127\n" +
+	"\aindexes\x18\x1e \x01(\v2\x1d.mooring.agent.v1.IndexSurveyR\aindexes\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc6\x02\n" +
@@ -872,6 +882,7 @@ var file_inspection_proto_goTypes = []any{
 	nil,                           // 9: mooring.agent.v1.InspectReply.SettingsEntry
 	(*durationpb.Duration)(nil),   // 10: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
+	(*IndexSurvey)(nil),           // 12: mooring.agent.v1.IndexSurvey
 }
 var file_inspection_proto_depIdxs = []int32{
 	7,  // 0: mooring.agent.v1.InspectionPolicy.expected_settings:type_name -> mooring.agent.v1.InspectionPolicy.ExpectedSettingsEntry
@@ -887,17 +898,18 @@ var file_inspection_proto_depIdxs = []int32{
 	4,  // 10: mooring.agent.v1.InspectReply.checks:type_name -> mooring.agent.v1.CheckResult
 	6,  // 11: mooring.agent.v1.InspectReply.changes:type_name -> mooring.agent.v1.InspectionChange
 	11, // 12: mooring.agent.v1.InspectReply.known_since:type_name -> google.protobuf.Timestamp
-	5,  // 13: mooring.agent.v1.CheckResult.items:type_name -> mooring.agent.v1.CheckItem
-	5,  // 14: mooring.agent.v1.CheckResult.exempt:type_name -> mooring.agent.v1.CheckItem
-	10, // 15: mooring.agent.v1.CheckItem.idle:type_name -> google.protobuf.Duration
-	11, // 16: mooring.agent.v1.InspectionChange.time:type_name -> google.protobuf.Timestamp
-	2,  // 17: mooring.agent.v1.Inspections.Inspect:input_type -> mooring.agent.v1.InspectRequest
-	3,  // 18: mooring.agent.v1.Inspections.Inspect:output_type -> mooring.agent.v1.InspectReply
-	18, // [18:19] is the sub-list for method output_type
-	17, // [17:18] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	12, // 13: mooring.agent.v1.InspectReply.indexes:type_name -> mooring.agent.v1.IndexSurvey
+	5,  // 14: mooring.agent.v1.CheckResult.items:type_name -> mooring.agent.v1.CheckItem
+	5,  // 15: mooring.agent.v1.CheckResult.exempt:type_name -> mooring.agent.v1.CheckItem
+	10, // 16: mooring.agent.v1.CheckItem.idle:type_name -> google.protobuf.Duration
+	11, // 17: mooring.agent.v1.InspectionChange.time:type_name -> google.protobuf.Timestamp
+	2,  // 18: mooring.agent.v1.Inspections.Inspect:input_type -> mooring.agent.v1.InspectRequest
+	3,  // 19: mooring.agent.v1.Inspections.Inspect:output_type -> mooring.agent.v1.InspectReply
+	19, // [19:20] is the sub-list for method output_type
+	18, // [18:19] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_inspection_proto_init() }
@@ -905,6 +917,7 @@ func file_inspection_proto_init() {
 	if File_inspection_proto != nil {
 		return
 	}
+	file_indexes_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

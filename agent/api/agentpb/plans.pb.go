@@ -126,12 +126,14 @@ type QueryPlanReply struct {
 	// plans are the statement's plans, the latest first.
 	Plans []*ExecutionPlan `protobuf:"bytes,3,rep,name=plans,proto3" json:"plans,omitempty"`
 	// unavailable says why there is no current plan, and what to do.
-	Unavailable   string          `protobuf:"bytes,4,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
-	Tables        []*PlannedTable `protobuf:"bytes,5,rep,name=tables,proto3" json:"tables,omitempty"`
-	Advice        []*IndexAdvice  `protobuf:"bytes,6,rep,name=advice,proto3" json:"advice,omitempty"`
-	Notes         []string        `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unavailable string          `protobuf:"bytes,4,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	Tables      []*PlannedTable `protobuf:"bytes,5,rep,name=tables,proto3" json:"tables,omitempty"`
+	Advice      []*IndexAdvice  `protobuf:"bytes,6,rep,name=advice,proto3" json:"advice,omitempty"`
+	Notes       []string        `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"`
+	// advice_incomplete is true if the agent did not or cannot look for every index. The notes say why.
+	AdviceIncomplete bool `protobuf:"varint,8,opt,name=advice_incomplete,json=adviceIncomplete,proto3" json:"advice_incomplete,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *QueryPlanReply) Reset() {
@@ -211,6 +213,13 @@ func (x *QueryPlanReply) GetNotes() []string {
 		return x.Notes
 	}
 	return nil
+}
+
+func (x *QueryPlanReply) GetAdviceIncomplete() bool {
+	if x != nil {
+		return x.AdviceIncomplete
+	}
+	return false
 }
 
 // ExecutionPlan is how a server runs a statement.
@@ -642,8 +651,10 @@ type IndexAdvice struct {
 	CostBefore float64 `protobuf:"fixed64,6,opt,name=cost_before,json=costBefore,proto3" json:"cost_before,omitempty"`
 	CostAfter  float64 `protobuf:"fixed64,7,opt,name=cost_after,json=costAfter,proto3" json:"cost_after,omitempty"`
 	// helps lists the statements that can use the index, and writes those that have to maintain it.
-	Helps         []*AffectedStatement `protobuf:"bytes,8,rep,name=helps,proto3" json:"helps,omitempty"`
-	Writes        []*AffectedStatement `protobuf:"bytes,9,rep,name=writes,proto3" json:"writes,omitempty"`
+	Helps  []*AffectedStatement `protobuf:"bytes,8,rep,name=helps,proto3" json:"helps,omitempty"`
+	Writes []*AffectedStatement `protobuf:"bytes,9,rep,name=writes,proto3" json:"writes,omitempty"`
+	// undo drops the index.
+	Undo          string `protobuf:"bytes,10,opt,name=undo,proto3" json:"undo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -741,6 +752,13 @@ func (x *IndexAdvice) GetWrites() []*AffectedStatement {
 	return nil
 }
 
+func (x *IndexAdvice) GetUndo() string {
+	if x != nil {
+		return x.Undo
+	}
+	return ""
+}
+
 type AffectedStatement struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Digest         string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -814,7 +832,7 @@ const file_plans_proto_rawDesc = "" +
 	"not_before\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x12\x17\n" +
 	"\ano_text\x18\x05 \x01(\bR\x06noText\x12\x16\n" +
 	"\x06digest\x18\x06 \x01(\tR\x06digest\x12\x18\n" +
-	"\arefresh\x18\a \x01(\bR\arefresh\"\x9a\x02\n" +
+	"\arefresh\x18\a \x01(\bR\arefresh\"\xc7\x02\n" +
 	"\x0eQueryPlanReply\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x125\n" +
@@ -822,7 +840,8 @@ const file_plans_proto_rawDesc = "" +
 	"\vunavailable\x18\x04 \x01(\tR\vunavailable\x126\n" +
 	"\x06tables\x18\x05 \x03(\v2\x1e.mooring.agent.v1.PlannedTableR\x06tables\x125\n" +
 	"\x06advice\x18\x06 \x03(\v2\x1d.mooring.agent.v1.IndexAdviceR\x06advice\x12\x14\n" +
-	"\x05notes\x18\a \x03(\tR\x05notes\"\xb8\x02\n" +
+	"\x05notes\x18\a \x03(\tR\x05notes\x12+\n" +
+	"\x11advice_incomplete\x18\b \x01(\bR\x10adviceIncomplete\"\xb8\x02\n" +
 	"\rExecutionPlan\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05basis\x18\x02 \x01(\tR\x05basis\x12 \n" +
@@ -868,7 +887,7 @@ const file_plans_proto_rawDesc = "" +
 	"\x04keys\x18\x02 \x03(\tR\x04keys\x12\x16\n" +
 	"\x06unique\x18\x03 \x01(\bR\x06unique\x12\x18\n" +
 	"\apartial\x18\x04 \x01(\bR\apartial\x12\x18\n" +
-	"\ainvalid\x18\x05 \x01(\bR\ainvalid\"\xb7\x02\n" +
+	"\ainvalid\x18\x05 \x01(\bR\ainvalid\"\xcb\x02\n" +
 	"\vIndexAdvice\x12\x16\n" +
 	"\x06schema\x18\x01 \x01(\tR\x06schema\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x12\n" +
@@ -880,7 +899,9 @@ const file_plans_proto_rawDesc = "" +
 	"\n" +
 	"cost_after\x18\a \x01(\x01R\tcostAfter\x129\n" +
 	"\x05helps\x18\b \x03(\v2#.mooring.agent.v1.AffectedStatementR\x05helps\x12;\n" +
-	"\x06writes\x18\t \x03(\v2#.mooring.agent.v1.AffectedStatementR\x06writes\"i\n" +
+	"\x06writes\x18\t \x03(\v2#.mooring.agent.v1.AffectedStatementR\x06writes\x12\x12\n" +
+	"\x04undo\x18\n" +
+	" \x01(\tR\x04undo\"i\n" +
 	"\x11AffectedStatement\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12(\n" +
