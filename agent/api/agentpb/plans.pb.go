@@ -643,7 +643,7 @@ type IndexAdvice struct {
 	Schema string                 `protobuf:"bytes,1,opt,name=schema,proto3" json:"schema,omitempty"`
 	Table  string                 `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
 	Keys   []string               `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
-	// ddl creates the index without blocking writes.
+	// ddl creates the index without blocking writes, and does nothing if it exists.
 	Ddl string `protobuf:"bytes,4,opt,name=ddl,proto3" json:"ddl,omitempty"`
 	// confirmed is true if the server has planned the statement with a hypothetical index, and it costs much less.
 	Confirmed bool `protobuf:"varint,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
@@ -654,7 +654,12 @@ type IndexAdvice struct {
 	Helps  []*AffectedStatement `protobuf:"bytes,8,rep,name=helps,proto3" json:"helps,omitempty"`
 	Writes []*AffectedStatement `protobuf:"bytes,9,rep,name=writes,proto3" json:"writes,omitempty"`
 	// undo drops the index.
-	Undo          string `protobuf:"bytes,10,opt,name=undo,proto3" json:"undo,omitempty"`
+	Undo string `protobuf:"bytes,10,opt,name=undo,proto3" json:"undo,omitempty"`
+	// bytes is its estimated size.
+	Bytes int64 `protobuf:"varint,11,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// continues is true if ddl is a further statement for the index before it, as a partitioned table needs. Such an entry
+	// has no undo, size or affected statements.
+	Continues     bool `protobuf:"varint,12,opt,name=continues,proto3" json:"continues,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -757,6 +762,20 @@ func (x *IndexAdvice) GetUndo() string {
 		return x.Undo
 	}
 	return ""
+}
+
+func (x *IndexAdvice) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *IndexAdvice) GetContinues() bool {
+	if x != nil {
+		return x.Continues
+	}
+	return false
 }
 
 type AffectedStatement struct {
@@ -887,7 +906,7 @@ const file_plans_proto_rawDesc = "" +
 	"\x04keys\x18\x02 \x03(\tR\x04keys\x12\x16\n" +
 	"\x06unique\x18\x03 \x01(\bR\x06unique\x12\x18\n" +
 	"\apartial\x18\x04 \x01(\bR\apartial\x12\x18\n" +
-	"\ainvalid\x18\x05 \x01(\bR\ainvalid\"\xcb\x02\n" +
+	"\ainvalid\x18\x05 \x01(\bR\ainvalid\"\xff\x02\n" +
 	"\vIndexAdvice\x12\x16\n" +
 	"\x06schema\x18\x01 \x01(\tR\x06schema\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x12\n" +
@@ -901,7 +920,9 @@ const file_plans_proto_rawDesc = "" +
 	"\x05helps\x18\b \x03(\v2#.mooring.agent.v1.AffectedStatementR\x05helps\x12;\n" +
 	"\x06writes\x18\t \x03(\v2#.mooring.agent.v1.AffectedStatementR\x06writes\x12\x12\n" +
 	"\x04undo\x18\n" +
-	" \x01(\tR\x04undo\"i\n" +
+	" \x01(\tR\x04undo\x12\x14\n" +
+	"\x05bytes\x18\v \x01(\x03R\x05bytes\x12\x1c\n" +
+	"\tcontinues\x18\f \x01(\bR\tcontinues\"i\n" +
 	"\x11AffectedStatement\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12(\n" +
