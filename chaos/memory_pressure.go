@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 func memoryPressure() Kind {
@@ -36,7 +37,7 @@ func planMemoryPressure(p *params) build {
 		high := c.Used / 100 * percent / page * page
 		if high == 0 || c.Limit > 0 && high >= c.Limit {
 			return nil, fmt.Errorf("instance %q uses %s of memory and is already limited to %s, so a limit of %d%% of its usage has no effect",
-				t.Instance.ID, change.FormatBytes(c.Used), change.FormatBytes(c.Limit), percent)
+				t.Instance.ID, units.RoundedBytes(c.Used, 2), units.RoundedBytes(c.Limit, 2), percent)
 		}
 		c.File.New = strconv.FormatInt(high, 10)
 		return []change.Change{{Class: change.File, File: &c.File}}, nil

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -83,7 +83,7 @@ func (c *Canary) latency() Section {
 			continue
 		}
 		s.Rows = append(s.Rows, []string{
-			period, strconv.FormatInt(l.Commits, 10), guard.FormatSeconds(l.P50.Seconds()), guard.FormatSeconds(l.P99.Seconds()), guard.FormatSeconds(l.Max.Seconds()),
+			period, strconv.FormatInt(l.Commits, 10), units.Seconds(l.P50.Seconds()), units.Seconds(l.P99.Seconds()), units.Seconds(l.Max.Seconds()),
 		})
 	}
 	return s
@@ -176,7 +176,7 @@ func (c *Canary) blindSpot() string {
 	if c.LostCommits.Replication != v1alpha1.ReplicationAsynchronous {
 		mode = "the replication mode is unknown"
 	}
-	return fmt.Sprintf("%s, so a loss of up to %s, the longest gap between writes, can go unseen", mode, precise(c.writeGap()))
+	return fmt.Sprintf("%s, so a loss of up to %s, the longest gap between writes, can go unseen", mode, units.PreciseSeconds(c.writeGap()))
 }
 
 // replication returns the replication mode before the fault, or "" if the canary did not record one.
@@ -248,15 +248,8 @@ func withDetail(value, detail string) string {
 
 func offset(d time.Duration) string { return fmt.Sprintf("%+.1f s", d.Seconds()) }
 func clock(t time.Time) string      { return t.UTC().Format(clockMillis) }
-func commits(n int64) string        { return count(n, "commit") }
+func commits(n int64) string        { return units.Counted(n, "commit") }
 
 func period(p v1alpha1.Period) string {
 	return clock(p.Start.Time) + " to " + clock(p.End.Time) + " UTC"
-}
-
-func count(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

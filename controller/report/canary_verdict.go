@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -134,7 +135,7 @@ func (c *Canary) summary() string {
 	case l.Count == 0:
 		parts = append(parts, "No acknowledged commit was lost.")
 	default:
-		parts = append(parts, "The database lost "+count(l.Count, "acknowledged commit")+".")
+		parts = append(parts, "The database lost "+units.Counted(l.Count, "acknowledged commit")+".")
 	}
 	if c.Unrecovered && c.LostCommits != nil {
 		parts = append(parts, "The database had not fully recovered: "+sentenceEnd(c.Message))

@@ -11,6 +11,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // The size of a chart in SVG units, which equal pixels. A wide screen shows more charts per row, not
@@ -179,11 +180,11 @@ func formatOffset(s float64) string {
 	}
 	switch {
 	case s >= 3600 && math.Mod(s, 1800) == 0:
-		return sign + guard.FormatNumber(s/3600) + " h"
+		return sign + units.Number(s/3600) + " h"
 	case s >= 60 && math.Mod(s, 30) == 0:
-		return sign + guard.FormatNumber(s/60) + " min"
+		return sign + units.Number(s/60) + " min"
 	}
-	return sign + guard.FormatNumber(s) + " s"
+	return sign + units.Number(s) + " s"
 }
 
 // ceiling rounds v up to a round number for the top of the y axis. Memory uses binary units.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Impact indicates whether a fault affected servers or clients.
@@ -170,7 +171,7 @@ func (o *observation) harm(n normal, s *guard.Step) string {
 			seen, _ := other.Figures.LeastErrors()
 			errors = max(errors, seen)
 		}
-		return fmt.Sprintf("%s on %s rose to %s", figureTitle(guard.Errors), o.pod, guard.FormatNumber(errors))
+		return fmt.Sprintf("%s on %s rose to %s", figureTitle(guard.Errors), o.pod, units.Number(errors))
 	case exceeds(guard.P99):
 		return o.rose(guard.P99)
 	case timed && rate < n.rate:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -84,7 +85,7 @@ func (f *Found) value(c *Canary, how string) string {
 	case *f.Seconds == 0:
 		return "0 s"
 	}
-	return how + " " + guard.FormatSeconds(*f.Seconds)
+	return how + " " + units.Seconds(*f.Seconds)
 }
 
 // Member is an instance of a database cluster.
@@ -284,7 +285,7 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 		text = fmt.Sprintf("statements on the primary were blocked for a period starting at %s", from)
 	}
 	if least > 0 {
-		text = fmt.Sprintf("no primary responded from %s, for at least %s", from, guard.FormatSeconds(least))
+		text = fmt.Sprintf("no primary responded from %s, for at least %s", from, units.Seconds(least))
 	}
 	if before, after := c.primary(r, since), c.primary(r, r.To); before != "" {
 		text += fmt.Sprintf("; the primary was %s before and %s afterwards", before, after)
@@ -346,11 +347,11 @@ func (c *Cluster) withoutAnswers(r *Report) Found {
 	case stood == 0 && len(c.Members) > 1:
 		return Found{Text: c.whyNoPrimary()} // replicas may have answered
 	case stood == 0:
-		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + guard.FormatSeconds(step)}
+		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + units.Seconds(step)}
 	case until >= r.To:
 		return Found{Text: fmt.Sprintf("the outage was still in progress when the report was created; almost no statements were answered after %s", r.at(since).UTC().Format(time.TimeOnly))}
 	}
-	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", guard.FormatSeconds(step), r.at(since).UTC().Format(time.TimeOnly))}
+	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", units.Seconds(step), r.at(since).UTC().Format(time.TimeOnly))}
 }
 
 // estimateDataLoss estimates the RPO from the replication lag of promoted replicas.
@@ -417,7 +418,7 @@ func (c *Cluster) lagAtPromotion(r *Report, heir *Member, took RoleStep) Found {
 	}
 	before := round(change - known.to)
 	return Found{Seconds: &known.lag, Resolution: before,
-		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, guard.FormatSeconds(known.lag), guard.FormatSeconds(before))}
+		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, units.Seconds(known.lag), units.Seconds(before))}
 }
 
 // without subtracts the intervals in cut from those in all.

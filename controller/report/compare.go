@@ -10,6 +10,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Table compares reports. Each row has a name, followed by one cell per report. For a report with
@@ -26,7 +27,7 @@ func Table(all ...*Report) [][]string {
 			}
 			return r.Began.UTC().Format("2006-01-02 15:04:05Z")
 		}},
-		{"duration", func(r *Report) string { return guard.FormatSeconds(r.Lasted) }},
+		{"duration", func(r *Report) string { return units.Seconds(r.Lasted) }},
 		{"targets", func(r *Report) string { return strconv.Itoa(len(r.Targets)) }},
 		{"hits", func(r *Report) string { return fmt.Sprint(r.Hits) }},
 		{"outcome", func(r *Report) string { return r.Verdict.Outcome }},
@@ -67,7 +68,7 @@ func (r *Report) worst(f guard.Figure, up bool) string {
 	}
 	text := f.Text(t.Before) + " → " + f.Text(t.During)
 	if before := t.Before[f]; before > 0 {
-		text += fmt.Sprintf(" (×%s)", guard.FormatNumber(t.During[f]/before))
+		text += fmt.Sprintf(" (×%s)", units.Number(t.During[f]/before))
 	}
 	return text
 }

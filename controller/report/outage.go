@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // An agent's steps do not start and end with a fault. A step that also covers other time shows less than the whole harm.
@@ -116,7 +117,7 @@ func (o *observation) fell(n normal) string {
 	}
 
 	usual := guard.Figures{guard.Rate: baselineRate(o.before, average(o.before)[guard.Rate])}
-	text := fmt.Sprintf("%s on %s fell from %s to %s", figureTitle(guard.Rate), o.pod, guard.Rate.Text(usual), guard.FormatNumber(lowest))
+	text := fmt.Sprintf("%s on %s fell from %s to %s", figureTitle(guard.Rate), o.pod, guard.Rate.Text(usual), units.Number(lowest))
 	if !exact {
 		text += " or less"
 	}
@@ -282,7 +283,7 @@ func (o *observation) blocked() string {
 
 	_, usual, baseline := extremes(o.before, guard.Abandoned)
 	if _, abandoned, _ := extremes(inside, guard.Abandoned); baseline && abandoned > abandonedLimit(usual) {
-		return fmt.Sprintf("statements on %s were blocked until their clients gave up, %s per second", o.pod, guard.FormatNumber(abandoned))
+		return fmt.Sprintf("statements on %s were blocked until their clients gave up, %s per second", o.pod, units.Number(abandoned))
 	}
 	return ""
 }

@@ -13,6 +13,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -84,7 +85,7 @@ var outcomes = map[string]string{
 func (r *Report) summary() g.Node {
 	var lasted g.Node
 	if !r.Began.IsZero() {
-		lasted = pair("Duration", g.Textf("%s from ", guard.FormatSeconds(r.Lasted)), moment(r.Began, time.RFC3339), g.Textf(", %d hits", r.Hits))
+		lasted = pair("Duration", g.Textf("%s from ", units.Seconds(r.Lasted)), moment(r.Began, time.RFC3339), g.Textf(", %d hits", r.Hits))
 	}
 	var template g.Node
 	if r.Scenario != nil && r.Scenario.Template != "" {
@@ -101,7 +102,7 @@ func (r *Report) summary() g.Node {
 		approved,
 		template,
 		pair("Fault", g.Text(r.Plan.Fault)),
-		pair("Planned", g.Textf("%s on %s, policy %s", guard.FormatSeconds(r.Plan.Seconds), r.Plan.Target, r.Plan.Policy)),
+		pair("Planned", g.Textf("%s on %s, policy %s", units.Seconds(r.Plan.Seconds), r.Plan.Target, r.Plan.Policy)),
 		lasted,
 		g.If(r.CutShort != "", pair("Cut short", g.Text(r.CutShort))),
 		pair("Failure handling", g.Textf("On control loss: %s. On agent restart: %s. On container restart: %s.", r.Plan.OnControlLoss, r.Plan.OnAgentRestart, r.Plan.OnContainerRestart)),

@@ -7,13 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
-
-// precise formats a duration in seconds, with up to three decimal places.
-func precise(d time.Duration) string {
-	return strconv.FormatFloat(float64(d.Round(time.Millisecond).Milliseconds())/1000, 'f', -1, 64) + " s"
-}
 
 // rounded rounds a measurement for display. Values below a second stay exact, so that none becomes zero.
 func rounded(d time.Duration) time.Duration {
@@ -31,23 +27,23 @@ func formatLimit(limit time.Duration) string {
 	if limit > 0 && limit%time.Minute == 0 {
 		return strconv.FormatInt(int64(limit/time.Minute), 10) + " min"
 	}
-	return precise(limit)
+	return units.PreciseSeconds(limit)
 }
 
 // formatAgainst formats a measurement. It keeps the milliseconds if rounding would change how d compares with limit.
 func formatAgainst(d, limit time.Duration) string {
 	if cmp.Compare(rounded(d), limit) != cmp.Compare(d, limit) {
-		return precise(d)
+		return units.PreciseSeconds(d)
 	}
-	return precise(rounded(d))
+	return units.PreciseSeconds(rounded(d))
 }
 
 // format rounds a measurement, unless an objective's message quotes its exact value. A stored report has no limits
 // to compare with, so the messages determine the precision of the whole report. c may be nil.
 func (c *Canary) format(d time.Duration) string {
-	quotes := func(o v1alpha1.ObjectiveStatus) bool { return strings.Contains(o.Message, " "+precise(d)) }
+	quotes := func(o v1alpha1.ObjectiveStatus) bool { return strings.Contains(o.Message, " "+units.PreciseSeconds(d)) }
 	if c != nil && slices.ContainsFunc(c.Objectives, quotes) {
-		return precise(d)
+		return units.PreciseSeconds(d)
 	}
-	return precise(rounded(d))
+	return units.PreciseSeconds(rounded(d))
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -61,13 +62,13 @@ func notRecovered(t *Target, _ *Report) *Finding {
 	}
 	evidence := t.changed(guard.Rate, guard.P99, guard.Errors, guard.Lag)
 	if t.gone() {
-		evidence = append(evidence, "the agent found no server process in the last "+guard.FormatSeconds(t.Steps[len(t.Steps)-1].Seconds))
+		evidence = append(evidence, "the agent found no server process in the last "+units.Seconds(t.Steps[len(t.Steps)-1].Seconds))
 	}
 	if t.NotBack != "" {
 		evidence = append(evidence, t.NotBack)
 	}
 	return &Finding{critical, "The instance had not recovered when the report was created",
-		append(evidence, "observed for "+guard.FormatSeconds(t.Recovery.Seconds)+" after the fault ended"),
+		append(evidence, "observed for "+units.Seconds(t.Recovery.Seconds)+" after the fault ended"),
 		"run `kubectl mooring diagnose` for the pod. Common causes are a backlog of work, cold caches and clients that did not reconnect"}
 }
 
@@ -121,7 +122,7 @@ func statementsStalled(t *Target, r *Report) *Finding {
 	if before < 1 || still == 0 {
 		return nil
 	}
-	return &Finding{warning, "Clients waited or switched to another instance", append(t.changed(guard.Rate, guard.Connections), "almost no statements were answered for "+guard.FormatSeconds(still)),
+	return &Finding{warning, "Clients waited or switched to another instance", append(t.changed(guard.Rate, guard.Connections), "almost no statements were answered for "+units.Seconds(still)),
 		"set connect and statement timeouts in the clients, so that they fail over to another instance. These timeouts determine how long users wait"}
 }
 
@@ -163,7 +164,7 @@ func slower(t *Target, r *Report) *Finding {
 	if why, ok := waits[most]; ok {
 		f.Title += ": " + why[0]
 		f.Evidence = append(f.Evidence, fmt.Sprintf("%s: on average, %s threads during the fault and %s before",
-			why[0], guard.FormatNumber(during[most]), guard.FormatNumber(t.Before[most])))
+			why[0], units.Number(during[most]), units.Number(t.Before[most])))
 		f.Next = why[1]
 	}
 	if injected.causesWait(most) {
@@ -188,7 +189,7 @@ func lagIncreased(t *Target, _ *Report) *Finding {
 	if max(t.underFault()[guard.Lag], t.After[guard.Lag]) <= t.Before[guard.Lag]+1 && worst <= usual+stallSeconds {
 		return nil
 	}
-	return &Finding{warning, "Replication lag increased", append(t.changed(guard.Lag), "the highest lag was "+guard.FormatSeconds(worst)),
+	return &Finding{warning, "Replication lag increased", append(t.changed(guard.Lag), "the highest lag was "+units.Seconds(worst)),
 		"check that clients do not read from stale replicas, and that the data loss of a failover at this lag is acceptable"}
 }
 
@@ -245,7 +246,7 @@ func rateDecreased(t *Target, r *Report) *Finding {
 	if !known || share >= 0.5 || t.Recovery.State == NotYet || t.Recovery.State == Unknown {
 		return nil
 	}
-	return &Finding{notice, "The statement rate after the fault was " + guard.FormatNumber(100*share) + " % of the baseline", t.changed(guard.Rate, guard.Connections),
+	return &Finding{notice, "The statement rate after the fault was " + units.Number(100*share) + " % of the baseline", t.changed(guard.Rate, guard.Connections),
 		"unless the workload decreased, check whether the clients reconnected, and to which instance"}
 }
 

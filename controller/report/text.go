@@ -5,6 +5,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // figureTitle returns the display name of a metric.
@@ -67,11 +68,11 @@ func recoveryText(r Recovery) string {
 		if r.Seconds == 0 {
 			return "as soon as the fault ended"
 		}
-		return "within " + guard.FormatSeconds(r.Seconds) + " after the fault ended"
+		return "within " + units.Seconds(r.Seconds) + " after the fault ended"
 	case Undisturbed:
 		return "not needed, the server was not affected"
 	case NotYet:
-		return "not within " + guard.FormatSeconds(r.Seconds) + " after the fault ended"
+		return "not within " + units.Seconds(r.Seconds) + " after the fault ended"
 	}
 	return "unknown"
 }

@@ -14,7 +14,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -209,7 +209,7 @@ func between(began, ended time.Time) string {
 	if began.IsZero() || ended.Before(began) {
 		return ""
 	}
-	return guard.FormatSeconds(ended.Sub(began).Round(time.Second).Seconds())
+	return units.Seconds(ended.Sub(began).Round(time.Second).Seconds())
 }
 
 func (s DrillStep) row() g.Node {

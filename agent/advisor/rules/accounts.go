@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 )
 
@@ -108,7 +109,7 @@ func noPassword(in *Input, r *result) {
 		openRedis(in, r)
 	default:
 		r.needs(catalog.Accounts)
-		r.describe(in.withSource("set a password, or lock the account", "accounts"), "checked %s", counted(len(in.Accounts), "account"))
+		r.describe(in.withSource("set a password, or lock the account", "accounts"), "checked %s", units.Counted(len(in.Accounts), "account"))
 		for _, a := range in.Accounts {
 			if a.CanLogin && a.NoPassword {
 				r.add(a.ID(), "ALTER USER "+in.account(a)+" IDENTIFIED BY <password>;", "is %s logs in without a password", kindOf(a))
@@ -129,7 +130,7 @@ func trustRules(in *Input, r *result) {
 	r.needs(catalog.Allowlist)
 	place := cmp.Or(in.Policy.GetSources()["allowlist"], "pg_hba.conf, and reload")
 	r.describe("give the accounts passwords, then replace trust by scram-sha-256 or peer in "+place,
-		"checked %s", counted(len(in.Allowlist), "client rule"))
+		"checked %s", units.Counted(len(in.Allowlist), "client rule"))
 	for _, rule := range in.Allowlist {
 		if rule.Method != "trust" {
 			continue

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 )
 
@@ -103,18 +104,4 @@ func clean(text string) string { return state.Truncate(strings.ToValidUTF8(text,
 
 func period(d time.Duration) string { return duration.HumanDuration(max(0, d)) }
 
-func size(bytes int64) string {
-	return state.FormatBytes(float64(bytes), func(n float64) string { return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") })
-}
-
-func counted(n int, noun string) string {
-	switch {
-	case n == 1:
-		return "1 " + noun
-	case strings.HasSuffix(noun, "try"):
-		return fmt.Sprintf("%d %sies", n, strings.TrimSuffix(noun, "y"))
-	case strings.HasSuffix(noun, "x"):
-		return fmt.Sprintf("%d %ses", n, noun)
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+func size(bytes int64) string { return units.RoundedBytes(bytes, 1) }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 )
 
@@ -43,7 +44,7 @@ func (in *Input) dropIndex(t *catalog.Table, x *catalog.Index) string {
 
 func primaryKeys(in *Input, r *result) {
 	r.describe("add a primary key on the columns that identify a row; without one, replication scans or rejects its changes",
-		"checked %s", counted(len(in.Tables), "table"))
+		"checked %s", units.Counted(len(in.Tables), "table"))
 	for _, t := range in.Tables {
 		if t.Keyless {
 			remedy := "ALTER TABLE " + in.identifier(t.Schema, t.Table) + " ADD PRIMARY KEY (COLUMNS);"
@@ -80,11 +81,11 @@ func duplicateIndexes(in *Input, r *result) {
 			}
 		}
 	}
-	r.describe("check that no hint names it, then drop it; every write maintains it", "checked %s", counted(total, "index"))
+	r.describe("check that no hint names it, then drop it; every write maintains it", "checked %s", units.Counted(total, "index"))
 }
 
 func staleStatistics(in *Input, r *result) {
-	r.describe("analyze the table, and check why the server does not do that by itself", "checked %s", counted(len(in.Tables), "table"))
+	r.describe("analyze the table, and check why the server does not do that by itself", "checked %s", units.Counted(len(in.Tables), "table"))
 	for _, t := range in.Tables {
 		if !t.StaleStatistics() {
 			continue
@@ -122,7 +123,7 @@ func tableSize(in *Input, r *result) {
 		return
 	}
 	r.describe("archive old rows, or partition the table", "checked %s against %s and %d rows",
-		counted(len(in.Tables), "table"), size(maxBytes), maxRows)
+		units.Counted(len(in.Tables), "table"), size(maxBytes), maxRows)
 	for _, t := range in.Tables {
 		if !t.Partitioned && !t.Partition && (t.DataBytes > maxBytes || t.Rows > maxRows) {
 			r.add(tableName(t), "", "has about %d rows and %s, and no partitions", max(0, t.Rows), size(t.DataBytes))
@@ -148,7 +149,7 @@ func schemaCount(in *Input, r *result) {
 			r.add(cmp.Or(database, "server"), "", "has tables in %d schemas", n)
 		}
 	}
-	r.describe("drop schemas, or move them to another database", "found %s with tables, and the limit is %d", counted(most, "schema"), limit)
+	r.describe("drop schemas, or move them to another database", "found %s with tables, and the limit is %d", units.Counted(most, "schema"), limit)
 }
 
 func forbid(feature catalog.Feature, noun string) func(*Input, *result) {

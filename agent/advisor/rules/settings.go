@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 )
 
@@ -238,7 +239,7 @@ func expectedSettings(in *Input, r *result) {
 		r.notApplicable("the policy expects no setting and no version")
 		return
 	}
-	r.describe(in.settingsRemedy(), "compared %s, in version %s", counted(len(expected), "setting"), in.Version)
+	r.describe(in.settingsRemedy(), "compared %s, in version %s", units.Counted(len(expected), "setting"), in.Version)
 	if version != "" && in.Version != "" && !strings.HasPrefix(in.Version+".", version+".") {
 		r.add("version", "change the server's image", "is %s, and the policy expects %s", in.Version, version)
 	}
@@ -283,7 +284,7 @@ func logArchiving(in *Input, r *result) {
 		r.describe(store, "the server discards its log")
 		r.add("archiver", store, "its archive_command stores nothing")
 	case a.Oldest > maxArchiveDelay:
-		r.add("archiver", "", "has not archived %s for up to %s", counted(int(a.Waiting), "segment"), period(a.Oldest))
+		r.add("archiver", "", "has not archived %s for up to %s", units.Counted(int(a.Waiting), "segment"), period(a.Oldest))
 	case a.Succeeded.IsZero():
 		r.add("archiver", "run SELECT pg_switch_wal(), and inspect again", "has not stored a segment yet").Tentative = true
 	}

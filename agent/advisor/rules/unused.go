@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 )
 
@@ -88,7 +89,7 @@ func (in *Input) allowlistEntries() (all []entry) {
 func unusedAccounts(in *Input, r *result) {
 	entries := in.accountEntries()
 	r.describe(in.withSource("ask its owner, then disable the account", "accounts"),
-		"checked %s for a login within %s", counted(len(entries), "account"), period(in.Policy.GetUnusedAfter().AsDuration()))
+		"checked %s for a login within %s", units.Counted(len(entries), "account"), period(in.Policy.GetUnusedAfter().AsDuration()))
 	unusedEntries(in, r, entries)
 }
 
@@ -100,7 +101,7 @@ func unusedAllowlist(in *Input, r *result) {
 	}
 	r.needs(catalog.Sessions)
 	r.describe("remove the entries that no client needs",
-		"checked %s for a login within %s", counted(len(entries), "entry"), period(in.Policy.GetUnusedAfter().AsDuration()))
+		"checked %s for a login within %s", units.Counted(len(entries), "entry"), period(in.Policy.GetUnusedAfter().AsDuration()))
 	unusedEntries(in, r, entries)
 }
 
@@ -148,5 +149,5 @@ func unusedIndexes(in *Input, r *result) {
 		}
 	}
 	r.describe("check that no rare job or hint needs it, then drop it", "checked %s for a scan within %s",
-		counted(total, "secondary index"), period(after))
+		units.Counted(total, "secondary index"), period(after))
 }

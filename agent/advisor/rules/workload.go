@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
@@ -22,7 +23,7 @@ func measured(in *Input, r *result, remedy, limit string) {
 	if w.Unread != nil {
 		r.lacks(*w.Unread)
 	}
-	r.describe(remedy, "checked %s of the last %s for %s", counted(len(w.Statements), "digest"), period(in.Now.Sub(w.Since)), limit)
+	r.describe(remedy, "checked %s of the last %s for %s", units.Counted(len(w.Statements), "digest"), period(in.Now.Sub(w.Since)), limit)
 }
 
 func needsTexts(in *Input, r *result) {
@@ -34,11 +35,11 @@ func needsTexts(in *Input, r *result) {
 func largeTransactions(in *Input, r *result) {
 	limit := in.Policy.GetTransactionRows()
 	measured(in, r, "commit in batches; a large transaction holds its locks and delays replicas",
-		"changes of more than "+counted(int(limit), "row"))
+		"changes of more than "+units.Counted(int(limit), "row"))
 	for _, t := range in.Workload.Transactions {
 		if t.Rows > limit {
 			r.add(t.Digest, "", "changed %d rows in a transaction of %s, %s ago",
-				t.Rows, counted(int(t.Statements), "statement"), period(in.Now.Sub(t.At))).Text = clean(t.Text)
+				t.Rows, units.Counted(int(t.Statements), "statement"), period(in.Now.Sub(t.At))).Text = clean(t.Text)
 		}
 	}
 }
@@ -50,7 +51,7 @@ func (in *Input) tokens(text string) sqlshape.Tokens {
 
 func fullScans(in *Input, r *result) {
 	limit := in.Policy.GetScanRows()
-	measured(in, r, "see the index advice of `kubectl mooring query-plan POD DIGEST`", "scans of tables above "+counted(int(limit), "row"))
+	measured(in, r, "see the index advice of `kubectl mooring query-plan POD DIGEST`", "scans of tables above "+units.Counted(int(limit), "row"))
 	large := map[string][]*catalog.Table{}
 	for _, t := range in.Tables {
 		if name := strings.ToLower(t.Table); t.Rows > limit {
@@ -63,7 +64,7 @@ func fullScans(in *Input, r *result) {
 	for _, s := range in.Workload.Statements {
 		if t := scanned(s, large); t != nil {
 			r.add(s.Digest, "", "scans %s, with about %d rows, in %s of %v each",
-				tableName(t), t.Rows, counted(int(s.Calls), "call"), s.Mean.Round(time.Millisecond/10)).Text = clean(s.Text)
+				tableName(t), t.Rows, units.Counted(int(s.Calls), "call"), s.Mean.Round(time.Millisecond/10)).Text = clean(s.Text)
 		} else if s.Plan == nil && in.mayScan(s, large) {
 			r.lacks(catalog.Gap{
 				Reason: "statements on large tables have no plan",
@@ -114,11 +115,11 @@ func (in *Input) tablesOf(text string) []sqltext.TableUse {
 
 func wideJoins(in *Input, r *result) {
 	limit := int(in.Policy.GetJoinTables())
-	measured(in, r, "split the query, or store what it looks up with the rows", "joins of more than "+counted(limit, "table"))
+	measured(in, r, "split the query, or store what it looks up with the rows", "joins of more than "+units.Counted(limit, "table"))
 	needsTexts(in, r)
 	for _, s := range in.Workload.Statements {
 		if n := widestJoin(in.tokens(s.Text)); n > limit && !in.readsCatalog(s.Text) {
-			r.add(s.Digest, "", "joins %d tables, in %s", n, counted(int(s.Calls), "call")).Text = clean(s.Text)
+			r.add(s.Digest, "", "joins %d tables, in %s", n, units.Counted(int(s.Calls), "call")).Text = clean(s.Text)
 		}
 	}
 }

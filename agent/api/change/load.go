@@ -3,14 +3,13 @@ package change
 import (
 	"errors"
 	"fmt"
-	"math"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Resource is the resource that a LoadRule consumes or blocks.
@@ -100,7 +99,7 @@ func (r *LoadRule) describe() string {
 	case Processor:
 		what = fmt.Sprintf("consume %s CPUs in cgroup %s", thousandths(r.Millicores), paths(r.Groups))
 	case Memory:
-		what = fmt.Sprintf("allocate memory in cgroup %s up to %s of its limit, leaving at least %s free", paths(r.Groups), percent(r.PPM), FormatBytes(r.FreeBytes))
+		what = fmt.Sprintf("allocate memory in cgroup %s up to %s of its limit, leaving at least %s free", paths(r.Groups), percent(r.PPM), units.RoundedBytes(r.FreeBytes, 2))
 	case Reads:
 		what = fmt.Sprintf("block file opens and reads by the instance of process %d on device %d:%d", r.PID, r.Major, r.Minor)
 	case Opens:
@@ -132,10 +131,10 @@ func (r *LoadRule) describe() string {
 			what += " with the probe's login"
 		}
 	default:
-		what = fmt.Sprintf("fill the file system on device %d:%d, leaving %s free", r.Major, r.Minor, FormatBytes(r.FreeBytes))
+		what = fmt.Sprintf("fill the file system on device %d:%d, leaving %s free", r.Major, r.Minor, units.RoundedBytes(r.FreeBytes, 2))
 	}
 	if r.Before > 0 {
-		what += fmt.Sprintf(" (%s free now)", FormatBytes(r.Before))
+		what += fmt.Sprintf(" (%s free now)", units.RoundedBytes(r.Before, 2))
 	}
 	return what
 }
@@ -195,12 +194,4 @@ func paths(groups []Group) string {
 }
 
 // thousandths formats n/1000 without rounding.
-func thousandths(n int64) string {
-	s := fmt.Sprintf("%d.%03d", n/1000, n%1000)
-	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".")
-}
-
-// FormatBytes formats a size in the units of Kubernetes, rounded to two decimals: 512Mi, 1.5Gi, 100 bytes.
-func FormatBytes(n int64) string {
-	return state.FormatBytes(float64(n), func(v float64) string { return strconv.FormatFloat(math.Round(v*100)/100, 'f', -1, 64) })
-}
+func thousandths(n int64) string { return units.Decimal(float64(n)/1000, 3) }

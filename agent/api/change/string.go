@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // String returns the change on one line, without its deadline. The old value of a
@@ -64,7 +66,7 @@ func (f *FileChange) memorySize() string {
 	if err != nil || n < 1<<20 || n >= 1<<60 || !strings.HasPrefix(path.Base(f.Path), "memory.") {
 		return ""
 	}
-	return " (" + FormatBytes(n) + ")"
+	return " (" + units.RoundedBytes(n, 2) + ")"
 }
 
 func (r *NetRule) describe() string {
@@ -86,7 +88,7 @@ func (r *NetRule) describe() string {
 		}
 	}
 	if r.BytesPerSecond != 0 {
-		effects = append(effects, fmt.Sprintf("limit ingress to %s per second", FormatBytes(r.BytesPerSecond)))
+		effects = append(effects, fmt.Sprintf("limit ingress to %s per second", units.RoundedBytes(r.BytesPerSecond, 2)))
 	}
 	switch r.Sent {
 	case Drop:
@@ -219,10 +221,7 @@ func (s *SignalSent) process() string {
 func (r *IORule) cgroup() string { return fmt.Sprintf("cgroup %d", r.CgroupID) }
 
 // percent formats parts per million as a percentage without rounding.
-func percent(ppm uint32) string {
-	s := fmt.Sprintf("%d.%04d", ppm/10_000, ppm%10_000)
-	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".") + "%"
-}
+func percent(ppm uint32) string { return units.Decimal(float64(ppm)/10_000, 4) + "%" }
 
 // target names the resource that the change modifies. Two open operations must not share a target.
 func (c Change) target() string {

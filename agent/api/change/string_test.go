@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 func TestDescribe(t *testing.T) {
@@ -89,7 +91,7 @@ func TestStringOmitsTheDeadline(t *testing.T) {
 
 func TestFormatBytes(t *testing.T) {
 	for n, want := range map[int64]string{0: "0 bytes", 1023: "1023 bytes", 4096: "4Ki", 512 << 20: "512Mi", 1536 << 20: "1.5Gi", 1_000_000: "976.56Ki", 2 << 40: "2Ti"} {
-		require.Equal(t, want, FormatBytes(n))
+		require.Equal(t, want, units.RoundedBytes(n, 2))
 	}
 }
 

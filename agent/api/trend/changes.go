@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // maxChanges is the number of changes of one kind that a summary keeps.
@@ -145,7 +146,7 @@ func (s size) texts() [3]string {
 		cpu = fmt.Sprintf("%dm", s.millicores)
 	}
 	if s.memoryBytes > 0 {
-		memory = state.FormatBytes(float64(s.memoryBytes), nil)
+		memory = units.FormatBytes(float64(s.memoryBytes), nil)
 	}
 	return [...]string{cpu, memory, s.cpus}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 type standbyReader interface{ awaitedStandby() (string, error) }
@@ -41,7 +42,7 @@ func (s *postgres) awaitedStandby() (string, error) {
 		for _, r := range rows {
 			if n, _ := strconv.ParseFloat(r[stage], 64); n > 0 {
 				behind = append(behind, fmt.Sprintf("standby %.63q (%.45s) has not %s %s of WAL",
-					r["application_name"], cmp.Or(r["host"], state.ClientLocal), stage, state.FormatBytes(n, rounded)))
+					r["application_name"], cmp.Or(r["host"], state.ClientLocal), stage, units.FormatBytes(n, rounded)))
 			}
 		}
 		if behind != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 const (
@@ -40,7 +41,7 @@ func (a amounts) describe(per float64) string {
 	var parts []string
 	for _, m := range measures {
 		if n, ok := a[m.column]; ok && m.column == "temp_bytes" {
-			parts = append(parts, state.FormatBytes(n/per, rounded)+" "+m.label)
+			parts = append(parts, units.FormatBytes(n/per, rounded)+" "+m.label)
 		} else if ok {
 			parts = append(parts, rounded(n/per)+" "+m.label)
 		}

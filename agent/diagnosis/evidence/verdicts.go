@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
-	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
 // A basis is a label value of a metric, so never rename one. Reasons are stored in statuses, so only Measured has figures.
@@ -49,7 +49,7 @@ func served(s *period.Step) state.Verdict {
 	if s.Total.Calls == 0 {
 		return v
 	}
-	return measured(v, "%s calls/s, mean %s", wording.Digits(period.CallRate(s)), wording.Duration(s.Total.Mean()))
+	return measured(v, "%s calls/s, mean %s", units.Digits(period.CallRate(s)), units.Duration(s.Total.Mean()))
 }
 
 func login(s *period.Step) string {
@@ -75,12 +75,12 @@ func unreadReplies(engine state.Engine, s *period.Step, unread state.Unread) sta
 	if period.ReportsAllErrors(engine) || engine.Wire() == state.WireMongoDB && unread.Encrypted == 0 {
 		v.Next = "for the server's own count of errors, " + login(s)
 	}
-	return measured(v, "%s of requests", wording.Percent(unread.Share(s.Total.Calls)))
+	return measured(v, "%s of requests", units.Percent(unread.Share(s.Total.Calls)))
 }
 
 func unseenTraffic(share float64) state.Verdict {
 	v := unknown("unseen", "the statement probe does not account for all traffic", "run `doctor`, and "+checkClient)
-	return measured(v, "%s of the bytes", wording.Percent(share))
+	return measured(v, "%s of the bytes", units.Percent(share))
 }
 
 func noReplication(s *period.Step) state.Verdict {
@@ -89,30 +89,30 @@ func noReplication(s *period.Step) state.Verdict {
 
 func failing(share float64) state.Verdict {
 	v := unknown("failures", "requests fail, but that is too recent or too usual for a finding", "`top` shows the errors")
-	return measured(v, "%s of the work", wording.Percent(share))
+	return measured(v, "%s of the work", units.Percent(share))
 }
 
 func fewerCalls(usual, rate float64, since time.Time) state.Verdict {
 	v := unknown("fewer-calls", "fewer calls arrive than before: the clients have less work, or cannot reach the server", checkClient)
-	return measured(v, "from %s to %s since %s UTC", wording.Rate(usual), wording.Rate(rate), since.UTC().Format(time.TimeOnly))
+	return measured(v, "from %s to %s since %s UTC", units.Rate(usual), units.Rate(rate), since.UTC().Format(time.TimeOnly))
 }
 
 func retransmitting(share float64) state.Verdict {
 	v := unknown("network", "the network loses packets, so replies may not arrive", checkClient)
-	return measured(v, "%s are retransmitted", wording.Percent(share))
+	return measured(v, "%s are retransmitted", units.Percent(share))
 }
 
 func distant(roundTrip time.Duration) state.Verdict {
 	v := unknown("network", "the network is slow, so replies may arrive too late", checkClient)
-	return measured(v, "round trip %s", wording.Duration(roundTrip))
+	return measured(v, "round trip %s", units.Duration(roundTrip))
 }
 
 func unfinished(s *period.Step) state.Verdict {
 	v := unknown("unfinished", "statements are running, but none has finished", "`sessions` lists them")
-	return measured(v, "the oldest for %s", wording.Duration(s.OldestAtWork))
+	return measured(v, "the oldest for %s", units.Duration(s.OldestAtWork))
 }
 
 func slower(what string, usual, took time.Duration) state.Verdict {
 	v := unknown("slower", "the work takes much longer than before, but no finding explains that yet", "`top` shows the statements")
-	return measured(v, "%s from %s to %s", what, wording.Duration(usual), wording.Duration(took))
+	return measured(v, "%s from %s to %s", what, units.Duration(usual), units.Duration(took))
 }

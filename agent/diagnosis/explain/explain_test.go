@@ -11,7 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
-	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 var now = time.Date(2026, 11, 25, 12, 0, 0, 0, time.UTC)
@@ -259,7 +259,7 @@ func TestMissingMeasurementsAreReported(t *testing.T) {
 		p.Replication = trend.Replication{Role: state.RoleReplica, Bytes: 1 << 20}
 	}))
 	require.Empty(t, p.Findings)
-	require.Contains(t, p.Checked, "replication: "+wording.Bytes[int64](1<<20)+" behind")
+	require.Contains(t, p.Checked, "replication: "+units.Bytes[int64](1<<20)+" behind")
 	require.Len(t, p.NotMeasured, 2+unreadSupplies)
 	require.Contains(t, p.NotMeasured[0], "page cache")
 	require.Contains(t, p.NotMeasured[1], "in seconds")

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
-	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
 // Limit is a threshold with its reason.
@@ -30,9 +30,9 @@ func (l Limit) String() string {
 	value := fmt.Sprintf("%g", l.Value)
 	switch l.Unit {
 	case "s":
-		value = wording.Duration(time.Duration(l.Value * float64(time.Second)))
+		value = units.Duration(time.Duration(l.Value * float64(time.Second)))
 	case "%":
-		value = wording.Percent(l.Value)
+		value = units.Percent(l.Value)
 	case "x":
 		value = fmt.Sprintf("%gx", l.Value)
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/evidence"
-	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
 // Evidence follows the steps of an instance, and says what they show about its health apart from findings.
@@ -72,9 +72,9 @@ func (p *Page) Verdict() string { return p.VerdictFor(false, false) }
 
 // VerdictFor is like Verdict for a window that may be in the past, and a reader who may know of another problem.
 func (p *Page) VerdictFor(past, another bool) string {
-	window := " in the last " + wording.Duration(p.To.Sub(p.From))
+	window := " in the last " + units.Duration(p.To.Sub(p.From))
 	if past {
-		window = " in these " + wording.Duration(p.To.Sub(p.From))
+		window = " in these " + units.Duration(p.To.Sub(p.From))
 	}
 	found, v := p.countFindings(), p.Result()
 	switch {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/ledger"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
@@ -20,19 +21,19 @@ var counters = []struct {
 	least  float64
 	format func(float64) string
 }{
-	{"rows", func(s *period.Step) uint64 { return s.Total.Rows }, 1000, Rate},
-	{"rows examined", func(s *period.Step) uint64 { return s.Activity.RowsRead }, 10000, Rate},
-	{"logins", func(s *period.Step) uint64 { return s.Activity.Logins }, 1, Rate},
-	{"rollbacks", func(s *period.Step) uint64 { return s.Activity.Rollbacks }, 0.2, Rate},
-	{"deadlocks", func(s *period.Step) uint64 { return s.Activity.Deadlocks }, 0.01, Rate},
-	{"cache misses", func(s *period.Step) uint64 { return s.Activity.CacheMisses }, 10, Rate},
-	{"checkpoints", func(s *period.Step) uint64 { return s.Activity.Checkpoints }, 0.04, Rate},
+	{"rows", func(s *period.Step) uint64 { return s.Total.Rows }, 1000, units.Rate},
+	{"rows examined", func(s *period.Step) uint64 { return s.Activity.RowsRead }, 10000, units.Rate},
+	{"logins", func(s *period.Step) uint64 { return s.Activity.Logins }, 1, units.Rate},
+	{"rollbacks", func(s *period.Step) uint64 { return s.Activity.Rollbacks }, 0.2, units.Rate},
+	{"deadlocks", func(s *period.Step) uint64 { return s.Activity.Deadlocks }, 0.01, units.Rate},
+	{"cache misses", func(s *period.Step) uint64 { return s.Activity.CacheMisses }, 10, units.Rate},
+	{"checkpoints", func(s *period.Step) uint64 { return s.Activity.Checkpoints }, 0.04, units.Rate},
 	{"log (WAL or redo)", func(s *period.Step) uint64 { return s.Activity.LogBytes }, 1 << 20, byteRate},
 	{"temporary files", func(s *period.Step) uint64 { return s.Activity.TempBytes }, 1 << 20, byteRate},
 	{"replies", func(s *period.Step) uint64 { return s.Activity.SentBytes }, 1 << 20, byteRate},
 	{"reads from disk", func(s *period.Step) uint64 { return s.Total.Time.DiskReadBytes }, 1 << 20, byteRate},
-	{"disk requests", func(s *period.Step) uint64 { return s.Block.Count }, 50, Rate},
-	{"fsync calls", func(s *period.Step) uint64 { return s.Fsync.Count }, 50, Rate},
+	{"disk requests", func(s *period.Step) uint64 { return s.Block.Count }, 50, units.Rate},
+	{"fsync calls", func(s *period.Step) uint64 { return s.Fsync.Count }, 50, units.Rate},
 }
 
 var eventNames = map[state.ChangeKind]string{

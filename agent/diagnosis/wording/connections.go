@@ -5,6 +5,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 )
@@ -38,15 +39,15 @@ func FailedConnections(t *Text, s *symptom.Connections) {
 	case state.ResultIdleClosed:
 		t.fact("a client that does not test such a connection loses its next request")
 	}
-	t.fact("%s within %s, in which the server accepted %d", Counted(s.Count, "connection"), Duration(s.Now.Length),
+	t.fact("%s within %s, in which the server accepted %d", units.Counted(s.Count, "connection"), units.Duration(s.Now.Length),
 		s.Now.Activity.Connections.Accepted)
 	for _, o := range s.Clients[:min(len(s.Clients), maxItems)] {
 		if t.view.Identify && o.Client != state.LoadOther {
-			t.fact("client %s: %s, ended by the %s", o.Client, Counted(o.Count, "connection"), o.EndedBy)
+			t.fact("client %s: %s, ended by the %s", o.Client, units.Counted(o.Count, "connection"), o.EndedBy)
 		}
 	}
 	if s.Norm.Known() {
-		t.figure("statements: %s, normally %s", Rate(period.CallRate(s.Now)), Rate(period.CallRate(s.Before)))
+		t.figure("statements: %s, normally %s", units.Rate(period.CallRate(s.Now)), units.Rate(period.CallRate(s.Before)))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
@@ -19,7 +20,7 @@ func Unread(t *Text, s *symptom.Symptom) {
 	if symptom.ServerCountsErrors(t.view) {
 		t.title = "errors are known only from the server's counters"
 	}
-	t.say(": the agent cannot read %s of requests", Percent(s.Now.Unread.Share(s.Now.Total.Calls)))
+	t.say(": the agent cannot read %s of requests", units.Percent(s.Now.Unread.Share(s.Now.Total.Calls)))
 	for _, gap := range symptom.Gaps(t.view) {
 		t.fact("%s", gap.Text)
 	}
@@ -27,42 +28,42 @@ func Unread(t *Text, s *symptom.Symptom) {
 
 // Incomplete words traffic that was not fully counted.
 func Incomplete(t *Text, s *symptom.Incomplete) {
-	over, lost := Duration(s.Now.Length), s.Now.Lost
+	over, lost := units.Duration(s.Now.Length), s.Now.Lost
 	t.say("monitoring data is incomplete")
 	if s.Unsampled > 0 {
-		t.fact("%s of statements are counted without their text (digest unsampled), over %s", Percent(s.Unsampled), over)
+		t.fact("%s of statements are counted without their text (digest unsampled), over %s", units.Percent(s.Unsampled), over)
 	}
 	if lost.Uncounted > 0 {
-		t.fact("statements or connections were not counted %s on this node, over %s", Times(lost.Uncounted), over)
+		t.fact("statements or connections were not counted %s on this node, over %s", units.Times(lost.Uncounted), over)
 	}
 	if s.Unseen > 0 {
-		t.fact("the probe observed %s of connection bytes, over %s", Percent(1-s.Unseen), over)
+		t.fact("the probe observed %s of connection bytes, over %s", units.Percent(1-s.Unseen), over)
 	}
 	if c := s.Now.Activity.Connections; s.Unseen > 0 && c.UnaccountedBytes > 0 {
-		t.fact("clients and the server exchanged %s that belong to no counted request", Bytes(c.UnaccountedBytes))
+		t.fact("clients and the server exchanged %s that belong to no counted request", units.Bytes(c.UnaccountedBytes))
 	}
 	if lost.Partial > 0 {
-		t.fact("statements were counted without their text, record or error code %s on this node", Times(lost.Partial))
+		t.fact("statements were counted without their text, record or error code %s on this node", units.Times(lost.Partial))
 	}
 }
 
 // SilentSessions words sessions that are older than the history.
 func SilentSessions(t *Text, s *symptom.Symptom) {
-	t.say("the state of %s is unknown", Counted(s.Now.Sessions.Silent, "session"))
+	t.say("the state of %s is unknown", units.Counted(s.Now.Sessions.Silent, "session"))
 	t.facts = UnknownSessions("", s.Now.Sessions.Silent, 0)
 }
 
 // UnknownSessions describes the sessions whose state the agent cannot see. The counts are those of state.Sessions.
 func UnknownSessions(engine state.Engine, silent, unreadable int) (notes []string) {
 	if silent > 0 {
-		notes = append(notes, Counted(silent, "session")+
+		notes = append(notes, units.Counted(silent, "session")+
 			" without a request since monitoring started: a statement or transaction may be open")
 	}
 	switch wire := engine.Wire(); {
 	case wire == state.WireMongoDB:
 		notes = append(notes, "idle MongoDB transactions: only the active probe sees them, once they block an operation")
 	case unreadable > 0 && wire != state.WireRedis:
-		notes = append(notes, Counted(unreadable, "session")+
+		notes = append(notes, units.Counted(unreadable, "session")+
 			" with TLS or compression: a transaction may be open")
 	}
 	return notes
@@ -76,7 +77,7 @@ func sessionGaps(v *period.View) []string {
 	gaps := slices.Concat(UnknownSessions(v.Engine, s.Silent, s.Unreadable), recentNotes(v))
 	for _, e := range s.Access {
 		if e.Kind == state.AccessUnchecked {
-			gaps = append(gaps, "unexpected logins: the user or address was not visible "+Times(e.Count))
+			gaps = append(gaps, "unexpected logins: the user or address was not visible "+units.Times(e.Count))
 		}
 	}
 	return gaps
@@ -98,11 +99,11 @@ func missingPeriods(v *period.View) (out []string) {
 	for i := v.First + 1; i < len(v.Steps); i++ {
 		from := v.Steps[i-1].End()
 		if gap := v.Steps[i].Start.Sub(from); gap >= trend.Step/10 {
-			out = append(out, fmt.Sprintf("%s from %s UTC: a gap in the history", Duration(gap), from.UTC().Format(time.DateTime)))
+			out = append(out, fmt.Sprintf("%s from %s UTC: a gap in the history", units.Duration(gap), from.UTC().Format(time.DateTime)))
 		}
 	}
 	if len(out) > maxGaps {
-		out = append(out[:maxGaps], Counted(len(out)-maxGaps, "later gap"))
+		out = append(out[:maxGaps], units.Counted(len(out)-maxGaps, "later gap"))
 	}
 	return out
 }
@@ -117,7 +118,7 @@ func NotMeasured(v *period.View, reader advice.Reader) []string {
 		}
 	}
 	if age := v.To.Sub(v.Steps[len(v.Steps)-1].End()); age > time.Minute {
-		add(true, fmt.Sprintf("the last %s: the agent did not see the instance in this period", Duration(age)))
+		add(true, fmt.Sprintf("the last %s: the agent did not see the instance in this period", units.Duration(age)))
 	}
 	add(!s.Statements, "statements: timing is disabled or unavailable (see "+reader.Command("status")+")")
 	add(s.Statements && !s.Waits[trend.Client].Known,
@@ -128,7 +129,7 @@ func NotMeasured(v *period.View, reader advice.Reader) []string {
 	out = append(out, sessionGaps(v)...)
 	if share := s.Total.Time.Share(state.WaitUnattributed); share >= threshold.UnseenShare.Value() {
 		add(true, fmt.Sprintf("the cause of %s of statement time: it is unattributed, as for pooled threads, "+
-			"parallel workers and counters that this kernel lacks (see %s)", Percent(share), reader.Command("doctor")))
+			"parallel workers and counters that this kernel lacks (see %s)", units.Percent(share), reader.Command("doctor")))
 	}
 	add(!s.Activity.HasNetwork, "the network: TCP retransmissions are not read for this instance")
 	add(!s.Limits.Known, "CPU and memory: the instance's cgroup is unreadable or shared")
@@ -156,5 +157,5 @@ func NotMeasured(v *period.View, reader advice.Reader) []string {
 
 // NoData says that a window has no steps.
 func NoData(window time.Duration) string {
-	return "all metrics: the agent has no data for this instance from the last " + Duration(window)
+	return "all metrics: the agent has no data for this instance from the last " + units.Duration(window)
 }

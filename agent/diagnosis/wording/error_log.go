@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 )
 
@@ -24,7 +25,7 @@ var loggedTitles = map[state.LogClass]string{
 // Logged words a problem in the server's log.
 func Logged(t *Text, s *symptom.Logged) {
 	t.say("the server's log reports %s", loggedTitles[s.Class])
-	t.fact("%s of class %s; Mooring keeps no text of the log", Counted(int(s.Lines), "line"), s.Class)
+	t.fact("%s of class %s; Mooring keeps no text of the log", units.Counted(int(s.Lines), "line"), s.Class)
 }
 
 // LogCounts lists the classes of an error log, the most frequent first.
@@ -52,7 +53,7 @@ func LogGaps(log state.ErrorLog) (gaps []string) {
 		gaps = append(gaps, "error log: "+log.Unread)
 	}
 	if log.SkippedBytes > 0 {
-		gaps = append(gaps, "error log: "+Bytes(log.SkippedBytes)+" were skipped, because it grew too fast")
+		gaps = append(gaps, "error log: "+units.Bytes(log.SkippedBytes)+" were skipped, because it grew too fast")
 	}
 	return gaps
 }

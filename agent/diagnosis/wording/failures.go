@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
@@ -16,7 +17,7 @@ func (t *Text) errorName(code string) string { return advice.ErrorName(t.view.En
 func (t *Text) failure(f *symptom.Failure) {
 	var codes []string
 	for _, c := range f.Codes {
-		codes = append(codes, t.errorName(c.Code)+" "+Times(c.Count))
+		codes = append(codes, t.errorName(c.Code)+" "+units.Times(c.Count))
 	}
 	if codes != nil {
 		t.fact("by code: %s", strings.Join(codes, ", "))
@@ -42,7 +43,7 @@ func Errors(t *Text, f *symptom.Failure) {
 		t.possibleBlocker(s)
 	}
 	t.figure("%d errors of %d statements over %s, and %d of %d before",
-		s.Total.Errors, s.Total.Calls, Duration(s.Length), f.Before.Total.Errors, f.Before.Total.Calls)
+		s.Total.Errors, s.Total.Calls, units.Duration(s.Length), f.Before.Total.Errors, f.Before.Total.Calls)
 	if t.view.HasReportedErrors(s) {
 		t.fact("the server has counted these errors, because the agent cannot read the replies")
 	} else if s.Unread.Paused > 0 {
@@ -54,7 +55,7 @@ func Errors(t *Text, f *symptom.Failure) {
 func Deadlocks(t *Text, f *symptom.Failure) {
 	t.say("transactions deadlock and are rolled back")
 	t.consequence = ", so transactions deadlock"
-	t.fact("%s within %s", Counted(symptom.Deadlocks(t.view, f.Now), "deadlock"), Duration(f.Now.Length))
+	t.fact("%s within %s", units.Counted(symptom.Deadlocks(t.view, f.Now), "deadlock"), units.Duration(f.Now.Length))
 	t.failure(f)
 }
 
@@ -66,7 +67,7 @@ func RefusedLogins(t *Text, f *symptom.Failure) {
 		t.say(" with %s", t.errorName(f.Top))
 	}
 	t.consequence = ", so " + t.title
-	t.fact("%d of %d logins failed within %s", a.FailedLogins, max(a.FailedLogins, a.Logins), Duration(f.Now.Length))
+	t.fact("%d of %d logins failed within %s", a.FailedLogins, max(a.FailedLogins, a.Logins), units.Duration(f.Now.Length))
 	t.failure(f)
 	if f.Top == symptom.RedisError {
 		t.say(", probably at the connection limit (maxclients)")
@@ -79,8 +80,8 @@ func RefusedLogins(t *Text, f *symptom.Failure) {
 // Rollbacks words the rollbacks that stand in for unread errors.
 func Rollbacks(t *Text, s *symptom.Symptom) {
 	t.say("transactions fail or are rolled back: %s, normally %s",
-		Rate(symptom.RollbackRate(s.Now)), Rate(symptom.RollbackRate(s.Before)))
-	t.fact("this follows from the server's counters, for %d requests over %s", s.Now.Total.Calls, Duration(s.Now.Length))
+		units.Rate(symptom.RollbackRate(s.Now)), units.Rate(symptom.RollbackRate(s.Before)))
+	t.fact("this follows from the server's counters, for %d requests over %s", s.Now.Total.Calls, units.Duration(s.Now.Length))
 }
 
 // Restart words a restart.
@@ -89,13 +90,13 @@ func Restart(t *Text, s *symptom.Restart) {
 	if s.Planned {
 		t.say(" after its demotion")
 	}
-	t.fact("the main process changed %s within %s", Times(s.Now.Restarts), Duration(s.Now.Length))
+	t.fact("the main process changed %s within %s", units.Times(s.Now.Restarts), units.Duration(s.Now.Length))
 }
 
 // Silence words a server that does not respond.
 func Silence(t *Text, s *symptom.Symptom) {
 	t.say("the server does not respond: no statement finishes, and the active probe fails")
-	t.fact("normally %s; the container uses %s", Rate(period.CallRate(s.Before)), Cores(symptom.UsedCores(s.Now)))
+	t.fact("normally %s; the container uses %s", units.Rate(period.CallRate(s.Before)), Cores(symptom.UsedCores(s.Now)))
 }
 
 // errorShare formats the error ratio. If some replies were unreadable, it returns a lower bound or
@@ -103,11 +104,11 @@ func Silence(t *Text, s *symptom.Symptom) {
 func errorShare(p *period.Step) string {
 	switch {
 	case !p.ErrorsUnknown():
-		return Percent(period.ErrorShare(p))
+		return units.Percent(period.ErrorShare(p))
 	case p.Total.Errors == 0:
 		return "unknown"
 	case p.Unread.Paused > 0:
-		return "about " + Percent(period.ErrorShare(p))
+		return "about " + units.Percent(period.ErrorShare(p))
 	}
-	return "at least " + Percent(period.ErrorShare(p))
+	return "at least " + units.Percent(period.ErrorShare(p))
 }

@@ -3,6 +3,7 @@ package wording
 import (
 	"regexp"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 )
 
@@ -17,11 +18,11 @@ func Lag(t *Text, s *symptom.Lag) {
 	case r.Stopped:
 		t.stopped(r.StopReason)
 	case s.Unheard:
-		t.say("replication may be %s behind: no heartbeat received", Duration(r.Silence))
-		t.fact("the latest heartbeat is %s overdue, but the server does not report this lag", Duration(r.Silence))
+		t.say("replication may be %s behind: no heartbeat received", units.Duration(r.Silence))
+		t.fact("the latest heartbeat is %s overdue, but the server does not report this lag", units.Duration(r.Silence))
 	default:
-		t.say("replication is %s behind%s", Duration(r.Delay), lagReasons[s.Lacks])
-		t.fact("%s at the last check, %s when the lag started", Duration(r.Delay), Duration(s.Steps()[0].Replication.Delay))
+		t.say("replication is %s behind%s", units.Duration(r.Delay), lagReasons[s.Lacks])
+		t.fact("%s at the last check, %s when the lag started", units.Duration(r.Delay), units.Duration(s.Steps()[0].Replication.Delay))
 		t.applier(s)
 	}
 	if s.Keeper != nil {
@@ -31,7 +32,7 @@ func Lag(t *Text, s *symptom.Lag) {
 		t.possibleBlocker(s.End())
 	}
 	if r.Bytes > 0 {
-		t.figure("%s not yet applied", Bytes(r.Bytes))
+		t.figure("%s not yet applied", units.Bytes(r.Bytes))
 	}
 }
 
@@ -53,7 +54,7 @@ func (t *Text) stopped(reason string) {
 func (t *Text) applier(s *symptom.Lag) {
 	switch {
 	case s.Scans:
-		t.say(", because its applier is busy and examines %s rows per second", Digits(symptom.RowsReadRate(s.Now)))
+		t.say(", because its applier is busy and examines %s rows per second", units.Digits(symptom.RowsReadRate(s.Now)))
 	case s.Busy && s.Lacks == "":
 		t.say(", because its applier is busy")
 	case s.Works && s.Lacks == "":

@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
@@ -30,7 +31,7 @@ func LayersText(l *agentpb.Layers) string {
 		for _, m := range members {
 			calls := "unknown"
 			if m.StatementsPerSecond != nil {
-				calls = Rate(m.GetStatementsPerSecond())
+				calls = units.Rate(m.GetStatementsPerSecond())
 			}
 			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", layer, m.GetName(), m.GetEngine(), calls, meanText(m.GetMean()),
 				cmp.Or(strings.Join(m.GetBackends(), ", "), "-"))
@@ -42,8 +43,8 @@ func LayersText(l *agentpb.Layers) string {
 		fmt.Fprintln(table, "\nDIGEST\tAT GATEWAYS\tMEAN\tAT DATA NODES\tMEAN\tSTATEMENT")
 	}
 	for _, s := range l.GetStatements() {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", s.GetDigest(), Rate(s.GetGatewayPerSecond()), meanText(s.GetGatewayMean()),
-			Rate(s.GetDataPerSecond()), meanText(s.GetDataMean()), cmp.Or(shortStatement(s.GetText()), "-"))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", s.GetDigest(), units.Rate(s.GetGatewayPerSecond()), meanText(s.GetGatewayMean()),
+			units.Rate(s.GetDataPerSecond()), meanText(s.GetDataMean()), cmp.Or(shortStatement(s.GetText()), "-"))
 	}
 	table.Flush()
 	fmt.Fprintf(&b, "Statement time: %s\n", LayersSummary(l))
@@ -69,7 +70,7 @@ func meanText(d *durationpb.Duration) string {
 	if d == nil {
 		return "unknown"
 	}
-	return Duration(d.AsDuration())
+	return units.Duration(d.AsDuration())
 }
 
 // OfMember labels the title of one member's finding.
@@ -78,13 +79,13 @@ func OfMember(name, title string) string { return name + ": " + title }
 // SlowGateway words the time that none of a gateway's backends explains.
 func SlowGateway(name string, own, behind time.Duration) (title string, evidence []string) {
 	return "statements spend most of their time in gateway " + name + " or in the network behind it",
-		[]string{fmt.Sprintf("mean %s at the gateway, and %s at its slowest backend", Duration(own), Duration(behind))}
+		[]string{fmt.Sprintf("mean %s at the gateway, and %s at its slowest backend", units.Duration(own), units.Duration(behind))}
 }
 
 // FanOut words a statement that runs on all shards.
 func FanOut(s *agentpb.LayerStatement, shards int) (title string, evidence []string) {
 	evidence = []string{fmt.Sprintf("%s at the gateway (mean %s), and %s at the data nodes (mean %s)",
-		Rate(s.GatewayPerSecond), meanText(s.GatewayMean), Rate(s.DataPerSecond), meanText(s.DataMean))}
+		units.Rate(s.GatewayPerSecond), meanText(s.GatewayMean), units.Rate(s.DataPerSecond), meanText(s.DataMean))}
 	if s.Text != "" {
 		evidence = append(evidence, "text: "+s.Text)
 	}

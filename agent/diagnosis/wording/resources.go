@@ -5,6 +5,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
@@ -13,19 +14,19 @@ import (
 // CPUWait words a wait for a CPU.
 func CPUWait(t *Text, s *symptom.CPUWait) {
 	x := s.Now.Interval()
-	used := "used " + Cores(x.Load(x.CPU)) + " over " + Duration(x.Length)
+	used := "used " + Cores(x.Load(x.CPU)) + " over " + units.Duration(x.Length)
 	switch {
 	case s.Saturated:
 		t.say("CPU saturation: %s", t.view.Engine.Sizing().CPUCeiling(x.UsableMillicores))
 		t.fact("%s", used)
 		t.consequence = ", so its CPUs are saturated"
 	case s.Kind == symptom.KindThrottled:
-		t.say("throttled by cpu.max: %s of CPU demand is not served at the CPU limit", Percent(x.ThrottledShare()))
+		t.say("throttled by cpu.max: %s of CPU demand is not served at the CPU limit", units.Percent(x.ThrottledShare()))
 		t.fact("throttling withheld %s, %s, %s", Cores(x.Load(x.ThrottledTime)), used, cpuLimit(s.Now))
 		t.consequence = ", so the CPU limit is exhausted"
 	case x.WaitsForCPU():
 		t.say("CPU contention: threads wait for a CPU %s of their runnable time, without throttling",
-			Percent(x.ContendedShare()))
+			units.Percent(x.ContendedShare()))
 		t.fact("%s waiting in the run queue on average, %s", threads(x.Load(x.RunDelay)), used)
 	default:
 		t.spend(s.Now, state.WaitRunQueue)
@@ -42,8 +43,8 @@ func cpuLimit(s *period.Step) string {
 }
 
 func (t *Text) spend(s *period.Step, class state.WaitClass) {
-	t.say("statements spend %s of their time %s", Percent(period.Waits(s).Share(class)), class.Label())
-	t.figure("statement time over %s: %s", Duration(s.Length), split(period.Waits(s)))
+	t.say("statements spend %s of their time %s", units.Percent(period.Waits(s).Share(class)), class.Label())
+	t.figure("statement time over %s: %s", units.Duration(s.Length), split(period.Waits(s)))
 }
 
 // Backlog words requests that the server does not read.
@@ -64,9 +65,9 @@ func Backlog(t *Text, s *symptom.Symptom) {
 func DiskWait(t *Text, s *symptom.DiskWait) {
 	switch {
 	case s.SlowFsync:
-		t.say("fsync is slow: the disk takes %s on average", Duration(s.Now.Fsync.Mean()))
+		t.say("fsync is slow: the disk takes %s on average", units.Duration(s.Now.Fsync.Mean()))
 	case s.SlowDevice:
-		t.say("the block device is slow: disk I/O takes %s on average", Duration(s.Now.Block.Mean()))
+		t.say("the block device is slow: disk I/O takes %s on average", units.Duration(s.Now.Block.Mean()))
 	default:
 		t.say("statements wait for disk I/O")
 	}
@@ -75,9 +76,9 @@ func DiskWait(t *Text, s *symptom.DiskWait) {
 		if now.Count == 0 {
 			return
 		}
-		line := fmt.Sprintf("%s mean %s, p99 %s, %s", name, Duration(now.Mean()), Duration(now.P99), Rate(s.Now.Rate(now.Count)))
+		line := fmt.Sprintf("%s mean %s, p99 %s, %s", name, units.Duration(now.Mean()), units.Duration(now.P99), units.Rate(s.Now.Rate(now.Count)))
 		if before.Count > 0 {
-			line += fmt.Sprintf(", normally %s and %s", Duration(before.Mean()), Rate(s.Before.Rate(before.Count)))
+			line += fmt.Sprintf(", normally %s and %s", units.Duration(before.Mean()), units.Rate(s.Before.Rate(before.Count)))
 		}
 		t.fact("%s", line)
 	}
@@ -85,12 +86,12 @@ func DiskWait(t *Text, s *symptom.DiskWait) {
 	latency("block I/O", s.Now.Block, s.Before.Block)
 	t.waiter(s.Comparison, state.WaitDisk)
 	t.pressure(s.Now, trend.IO, "I/O")
-	t.figure("%s waiting for it on average, over %s", sessions(s.Now.Load(period.Waits(s.Now).Disk)), Duration(s.Now.Length))
+	t.figure("%s waiting for it on average, over %s", sessions(s.Now.Load(period.Waits(s.Now).Disk)), units.Duration(s.Now.Length))
 }
 
 func (t *Text) pressure(s *period.Step, w trend.Wait, name string) {
 	if share := symptom.Stalled(s, w); share > 0 {
-		t.figure("at least one task stalled on %s for %s of %s (%s.pressure)", name, Percent(share), Duration(s.Length), w)
+		t.figure("at least one task stalled on %s for %s of %s (%s.pressure)", name, units.Percent(share), units.Duration(s.Length), w)
 	}
 }
 
@@ -118,13 +119,13 @@ func Demand(t *Text, s *symptom.Demand) {
 func MemoryShortage(t *Text, s *symptom.MemoryShortage) {
 	switch l := s.Now.Limits; {
 	case s.Near:
-		t.say("memory is near its limit: %s of it cannot be reclaimed", Percent(symptom.MemoryUse(s.Now)))
+		t.say("memory is near its limit: %s of it cannot be reclaimed", units.Percent(symptom.MemoryUse(s.Now)))
 	case s.Lowered:
-		t.say("the memory limit was lowered to %s, and the cache no longer holds the data", Bytes(l.MemoryBytes))
+		t.say("the memory limit was lowered to %s, and the cache no longer holds the data", units.Bytes(l.MemoryBytes))
 	default:
-		t.say("stalled on memory %s of the time", Percent(symptom.Stalled(s.Now, trend.Memory)))
+		t.say("stalled on memory %s of the time", units.Percent(symptom.Stalled(s.Now, trend.Memory)))
 	}
-	t.fact("%s is in use and not reclaimable, %s", Bytes(s.Now.Limits.MemoryInUse), memoryLimit(s.Now))
+	t.fact("%s is in use and not reclaimable, %s", units.Bytes(s.Now.Limits.MemoryInUse), memoryLimit(s.Now))
 	t.pressure(s.Now, trend.Memory, "memory")
 }
 
@@ -132,14 +133,14 @@ func memoryLimit(s *period.Step) string {
 	if s.Limits.MemoryBytes <= 0 {
 		return "no limit"
 	}
-	return fmt.Sprintf("%s of the limit of %s", Percent(symptom.MemoryUse(s)), Bytes(s.Limits.MemoryBytes))
+	return fmt.Sprintf("%s of the limit of %s", units.Percent(symptom.MemoryUse(s)), units.Bytes(s.Limits.MemoryBytes))
 }
 
 // OOMKill words a kill for lack of memory.
 func OOMKill(t *Text, s *symptom.Symptom) {
 	t.say("the kernel's OOM killer terminated processes of this instance")
 	t.fact("%d killed within %s (memory.events oom_kill), limit %s",
-		s.Now.OOMKills, Duration(s.Now.Length), Bytes(s.Now.Limits.MemoryBytes))
+		s.Now.OOMKills, units.Duration(s.Now.Length), units.Bytes(s.Now.Limits.MemoryBytes))
 	if s.Digest != "" {
 		t.say(" while a long statement ran")
 		t.digest = s.Digest
@@ -150,8 +151,8 @@ func OOMKill(t *Text, s *symptom.Symptom) {
 // RemoteMemory words memory on another NUMA node.
 func RemoteMemory(t *Text, s *symptom.Symptom) {
 	l := s.Now.Limits
-	t.say("%s of memory is on a different NUMA node than the instance's CPUs", Percent(1-l.LocalShare))
-	t.fact("local share %s at the end of %s, of %s in use", Percent(l.LocalShare), Duration(s.Now.Length), Bytes(l.MemoryInUse))
+	t.say("%s of memory is on a different NUMA node than the instance's CPUs", units.Percent(1-l.LocalShare))
+	t.fact("local share %s at the end of %s, of %s in use", units.Percent(l.LocalShare), units.Duration(s.Now.Length), units.Bytes(l.MemoryInUse))
 }
 
 // Shortage words a supply that runs out.

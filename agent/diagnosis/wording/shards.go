@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
 )
@@ -36,8 +37,8 @@ func (s Shard) Slow(statement Pair, unread bool, over time.Duration) (title stri
 	if unread {
 		basis = "(both without sleep)"
 	}
-	title = fmt.Sprintf("%s is %sx slower than its peers", s.subject(), Digits(period.Ratio(s.Mean.Own, s.Mean.Peers)))
-	evidence = []string{fmt.Sprintf("mean %s %s on its peers, over %s", s.Mean.times(), basis, Duration(over))}
+	title = fmt.Sprintf("%s is %sx slower than its peers", s.subject(), units.Digits(period.Ratio(s.Mean.Own, s.Mean.Peers)))
+	evidence = []string{fmt.Sprintf("mean %s %s on its peers, over %s", s.Mean.times(), basis, units.Duration(over))}
 	evidence = append(evidence, s.evidence("loses the most time (mean "+statement.times()+")")...)
 	if unread && s.Cause == "" {
 		evidence = append(evidence, "its requests are compressed or encrypted, so they may differ from those of its peers")
@@ -49,9 +50,9 @@ func (s Shard) Slow(statement Pair, unread bool, over time.Duration) (title stri
 func (s Shard) Hot(statement Pair, share float32, shards int32, delayed bool) (title string, evidence []string) {
 	peers := "few or none" // they report only their heaviest statements
 	if statement.Peers > 0 {
-		peers = Rate(statement.Peers)
+		peers = units.Rate(statement.Peers)
 	}
-	evidence = s.evidence(fmt.Sprintf("adds the most calls (%s, against %s)", Rate(statement.Own), peers))
+	evidence = s.evidence(fmt.Sprintf("adds the most calls (%s, against %s)", units.Rate(statement.Own), peers))
 	if delayed {
 		evidence = append(evidence, "mean "+s.Mean.times()+" for the same statements on its peers")
 	}
@@ -70,7 +71,7 @@ func (s Shard) subject() string {
 
 // evidence compares the calls, their cost and the waits that matter, and names the statement and the cause.
 func (s Shard) evidence(ofDigest string) (lines []string) {
-	lines = append(lines, fmt.Sprintf("all calls: %s, against %s on its peers", Rate(s.Rate.Own), Rate(s.Rate.Peers)))
+	lines = append(lines, fmt.Sprintf("all calls: %s, against %s on its peers", units.Rate(s.Rate.Own), units.Rate(s.Rate.Peers)))
 	var waits []string
 	for _, class := range state.WaitClasses() {
 		switch wait := s.Waits[class]; {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/supply"
 )
 
@@ -65,7 +66,7 @@ func supplyName(kind state.SupplyKind, detail string) string {
 
 func supplyAmount(kind state.SupplyKind, n int64) string {
 	if supplyWords[kind].bytes {
-		return Bytes(n)
+		return units.Bytes(n)
 	}
 	return fmt.Sprint(n)
 }
@@ -79,10 +80,10 @@ func shortageTitle(e state.Engine, s supply.Shortage) string {
 	case s.Holder != nil && s.Holder.Of == state.HeldLog && s.Kind != state.SupplySpace:
 		title = "the log cannot be recycled"
 	case s.Left > 0:
-		title = fmt.Sprintf("running out of %s: full in %s at this rate", supplyName(s.Kind, detail), Duration(s.Left))
+		title = fmt.Sprintf("running out of %s: full in %s at this rate", supplyName(s.Kind, detail), units.Duration(s.Left))
 	default:
 		title = fmt.Sprintf("running out of %s: %s full", supplyName(s.Kind, detail),
-			Percent(float64(s.Used)/float64(s.Limit)))
+			units.Percent(float64(s.Used)/float64(s.Limit)))
 	}
 	if s.Holder != nil && s.Holder.Of != state.HeldConnections {
 		title += "; " + holderText(s.Holder, false)
@@ -99,7 +100,7 @@ func shortageEvidence(s supply.Shortage, identify bool) (lines []string) {
 		lines = append(lines, holderText(s.Holder, true))
 	}
 	if s.Misses > 0 {
-		lines = append(lines, fmt.Sprintf("%s of lookups miss it, normally %s", Percent(s.Misses), Percent(s.UsualMisses)))
+		lines = append(lines, fmt.Sprintf("%s of lookups miss it, normally %s", units.Percent(s.Misses), units.Percent(s.UsualMisses)))
 	}
 	if s.Overflows > 0 {
 		lines = append(lines, fmt.Sprintf("%d were dropped at the limit", s.Overflows))
@@ -159,9 +160,9 @@ func holderText(h *state.Holder, identify bool) string {
 	return who + " " + map[state.Held]string{
 		state.HeldSnapshot:    "holds the oldest snapshot",
 		state.HeldReplay:      "holds back replay",
-		state.HeldLog:         "retains " + Bytes(h.Amount) + " of WAL",
+		state.HeldLog:         "retains " + units.Bytes(h.Amount) + " of WAL",
 		state.HeldConnections: fmt.Sprintf("holds %d connections", h.Amount),
-		state.HeldMemory:      "holds " + Bytes(h.Amount) + " in buffers",
+		state.HeldMemory:      "holds " + units.Bytes(h.Amount) + " in buffers",
 	}[h.Of]
 }
 

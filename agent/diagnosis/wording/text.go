@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/ledger"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
@@ -91,7 +92,7 @@ func Finding(e *ledger.Entry, texts map[*symptom.Symptom]*Text) (title string, e
 	t := texts[e.Symptom]
 	if e.SenderShare > 0 && t.view.Identify {
 		t.fact("%s %s (%s of the samples)", cmp.Or(senderVerbs[e.SenderOf], "sent by"), t.session(e.Session),
-			Percent(e.SenderShare))
+			units.Percent(e.SenderShare))
 	}
 	harmful := e.Harm.Share() >= threshold.HarmWarning.Value()
 	var consequence string
@@ -154,10 +155,10 @@ func excuse(e *ledger.Entry) string {
 func (t *Text) harm(e *ledger.Entry) {
 	var parts []string
 	if e.Harm.Failed > 0 {
-		parts = append(parts, Percent(e.Harm.Failed)+" of the work fails")
+		parts = append(parts, units.Percent(e.Harm.Failed)+" of the work fails")
 	}
 	if e.Harm.Missing-e.Harm.Failed >= 1-threshold.StalledRate.Value() {
-		parts = append(parts, Percent(e.Harm.Missing)+" of the usual calls are missing")
+		parts = append(parts, units.Percent(e.Harm.Missing)+" of the usual calls are missing")
 	}
 	if e.Charged.Seconds > 0 {
 		parts = append(parts, addedWaits(e))
@@ -176,13 +177,13 @@ func addedWaits(e *ledger.Entry) string {
 	case e.Vague && own >= nearlyAll:
 		return text + ", for an unknown reason"
 	case e.Vague:
-		return text + ", " + Percent(own) + " of that in this wait, for an unknown reason"
+		return text + ", " + units.Percent(own) + " of that in this wait, for an unknown reason"
 	case own >= nearlyAll:
 		return text + ", and this cause explains all of that"
 	case unknown > 1-nearlyAll:
-		return text + "; this cause explains " + Percent(own) + " of that, and " + Percent(unknown) + " has no known cause"
+		return text + "; this cause explains " + units.Percent(own) + " of that, and " + units.Percent(unknown) + " has no known cause"
 	}
-	return text + ", and this cause explains " + Percent(own) + " of that"
+	return text + ", and this cause explains " + units.Percent(own) + " of that"
 }
 
 // Adjusted discloses that a policy has changed a severity.

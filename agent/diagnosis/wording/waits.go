@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 )
@@ -55,7 +56,7 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 	}
 	active := activeSessions(s.Now.Load(s.Now.Total.Active()))
 	if s.Before.Length > 0 {
-		active += ", normally " + Digits(s.Before.Load(s.Before.Total.Active()))
+		active += ", normally " + units.Digits(s.Before.Load(s.Before.Total.Active()))
 	}
 	t.figure("%s", active)
 	if s.Reason == symptom.ForLock {
@@ -70,7 +71,7 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 		}
 		if x := s.Template; x.Calls > 0 {
 			t.figure("its transaction (template %s) runs %s, and is idle in the application for %s", x.ID,
-				Rate(s.Now.Rate(x.Calls)), seconds(period.Ratio(x.Idle.Seconds(), x.Calls)))
+				units.Rate(s.Now.Rate(x.Calls)), seconds(period.Ratio(x.Idle.Seconds(), x.Calls)))
 		}
 	}
 	for _, l := range s.Waits.Events[:min(len(s.Waits.Events), maxItems)] {
@@ -88,7 +89,7 @@ func (t *Text) standby(s *symptom.Symptom) {
 // possibleBlocker says who may hold the locks when no wait lasts, for example because statements time out.
 func (t *Text) possibleBlocker(s *period.Step) {
 	if x := s.Sessions.Oldest; x != nil {
-		t.say(", while a transaction has been open for %s (%s)", Duration(x.TransactionAge), x.State)
+		t.say(", while a transaction has been open for %s (%s)", units.Duration(x.TransactionAge), x.State)
 	}
 	if b := s.Sessions.Blocking; b != nil {
 		t.root(b, false)
@@ -111,9 +112,9 @@ func (t *Text) root(b *state.Blocking, live bool) {
 // Blocker words a chain of waits. It omits waiters with the same statement.
 func Blocker(t *Text, s *symptom.Blocker) {
 	b, root := s.Chain, s.Chain.Chain[0]
-	t.title = Counted(b.Waiting, "statement") + " blocked on a lock"
+	t.title = units.Counted(b.Waiting, "statement") + " blocked on a lock"
 	if b.Guess {
-		t.title = Counted(b.Waiting, "statement") + " waiting, probably on a lock"
+		t.title = units.Counted(b.Waiting, "statement") + " waiting, probably on a lock"
 	}
 	if root.State != state.SessionUnknown {
 		t.say(" held by a session that is %s", root.State)
@@ -146,7 +147,7 @@ var operationNames = map[string]string{
 
 // Standing words deliberate waits.
 func Standing(t *Text, _ *symptom.Symptom) {
-	t.say("a wait of %s looks deliberate, as in a leader election", Counted(t.view.StandingSessions, "session"))
+	t.say("a wait of %s looks deliberate, as in a leader election", units.Counted(t.view.StandingSessions, "session"))
 	t.fact("its statement only asks for a lock or has always waited, and it delays none that is usually fast")
 }
 
@@ -157,7 +158,7 @@ func FullPool(t *Text, s *symptom.Symptom) {
 		now.PoolSize, now.PoolWaiting+now.Unaccepted)
 	t.consequence = ", so the connection pool is exhausted"
 	t.fact("%s in progress on average, mean %s, over %s",
-		amount(now.Load(now.Total.Active()), "statement", "statements"), Duration(now.Total.Mean()), Duration(now.Length))
+		amount(now.Load(now.Total.Active()), "statement", "statements"), units.Duration(now.Total.Mean()), units.Duration(now.Length))
 	if now.OpenTransactions > 0 {
 		t.openTransactions(now)
 	}
@@ -185,8 +186,8 @@ func (t *Text) session(s state.Session) string {
 	add(len(parts) == 0, "%s", "a session")
 	known := s.State != "" && s.State != state.SessionUnknown
 	add(known && s.Age == 0, "%s", s.State)
-	add(known && s.Age > 0, "%s", s.State+" for "+Duration(s.Age))
-	add(s.TransactionAge > s.Age+time.Second, "transaction open for %s", Duration(s.TransactionAge))
+	add(known && s.Age > 0, "%s", s.State+" for "+units.Duration(s.Age))
+	add(s.TransactionAge > s.Age+time.Second, "transaction open for %s", units.Duration(s.TransactionAge))
 	add(t.view.Identify && s.Wait != "", "wait %s", s.Wait)
 	add(s.Digest != "", "digest %s", s.Digest)
 	if t.view.Identify && s.Text != "" {

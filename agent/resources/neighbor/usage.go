@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 const (
@@ -89,5 +90,5 @@ func atOwnLimit(p *Pod, r state.SharedResource, usage Usage) bool {
 }
 
 func formatBytes(n float64) string {
-	return state.FormatBytes(n, func(n float64) string { return fmt.Sprintf("%.1f", n) })
+	return units.FormatBytes(n, func(n float64) string { return fmt.Sprintf("%.1f", n) })
 }

@@ -48,7 +48,7 @@ func (e estimate) String() string {
 	if e.processes != 1 {
 		processes = fmt.Sprintf("%d processes", e.processes)
 	}
-	return fmt.Sprintf("migrating %s of memory with %s takes about %s", units.Memory(e.bytes), processes, units.Duration(e.takes))
+	return fmt.Sprintf("migrating %s of memory with %s takes about %s", units.Memory(e.bytes), processes, units.Estimate(e.takes))
 }
 
 // estimator predicts the cost of migrations.

@@ -27,7 +27,7 @@ const (
 	maxCPUsFirstTime = time.Minute
 )
 
-var errTooLong = errors.New("more than the limit of " + units.Duration(maxMoveTime))
+var errTooLong = errors.New("more than the limit of " + units.Estimate(maxMoveTime))
 
 // check returns an error that wraps errTooLong if a migration must be forced.
 func (e estimate) check() error {

@@ -86,7 +86,7 @@ func (m *migration) String() string {
 	}
 	progress := fmt.Sprintf("%d%% done", m.percent())
 	if remaining := time.Duration(m.remaining.Load()); remaining >= 10*time.Second {
-		progress += ", about " + units.Duration(remaining) + " left"
+		progress += ", about " + units.Estimate(remaining) + " left"
 	}
 	return fmt.Sprintf("its memory is migrating to %s (%s)", host.DescribeNodes(m.nodes), progress)
 }

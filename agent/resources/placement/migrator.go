@@ -266,7 +266,7 @@ func (mg *migrator) sweep(p *pinning, out *writer.Outcome) error {
 
 	stays := bytesOutside(p.migration.nodes.List(), out.Resources)
 	out.Reasons = append(out.Reasons, fmt.Sprintf("%dMi of memory migrated in %s (estimated: %s)",
-		max(p.migration.migrated, p.stray-stays)>>20, units.Duration(time.Since(p.migration.began)), units.Duration(p.estimate.takes)))
+		max(p.migration.migrated, p.stray-stays)>>20, units.Estimate(time.Since(p.migration.began)), units.Estimate(p.estimate.takes)))
 	if stays > 1<<20 && float64(stays) > negligibleShare*float64(all) {
 		out.Reasons = append(out.Reasons, fmt.Sprintf("%dMi could not be migrated and remains on other nodes", stays>>20))
 	}

@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/resources/sizing"
 )
 
@@ -291,17 +290,14 @@ func roundUp(v float64, step int64) int64 {
 	return max(1, (n+step-1)/step) * step
 }
 
-func cores(millicores float64) string {
-	s := strings.TrimRight(strings.TrimRight(fmt.Sprintf("%.2f", millicores/1000), "0"), ".")
-	return s + " CPUs"
-}
+func cores(millicores float64) string { return units.Decimal(millicores/1000, 2) + " CPUs" }
 
 // sizeText rounds to whole Mi, or to one decimal from 10Gi up.
 func sizeText(b float64) string {
 	if b >= 10<<30 {
-		return state.FormatBytes(b, func(v float64) string { return fmt.Sprintf("%.1f", v) })
+		return units.FormatBytes(b, func(v float64) string { return fmt.Sprintf("%.1f", v) })
 	}
-	return state.FormatBytes(math.Round(b/(1<<20))*(1<<20), nil)
+	return units.FormatBytes(math.Round(b/(1<<20))*(1<<20), nil)
 }
 
 // Sort orders recommendations by kind: Raise, Lower, Partner. Within a kind, the largest relative change

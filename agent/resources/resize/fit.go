@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/servercache"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/reject"
@@ -122,7 +122,7 @@ func (ft *fitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (
 		return nil, reject.Later(fmt.Errorf("prepare to shrink %q: `mooringctl resize` is already resizing it to %s", in.ID, host.DescribeSize(r.Asked.Size)))
 	}
 	if want.MemoryBytes <= 0 || want.CacheBytes < 0 || want.Sized && !o.DryRun && want.CacheBytes == 0 {
-		return nil, reject.Invalid(fmt.Errorf("prepare to shrink %q: a limit of %s with a cache of %s is invalid", in.ID, change.FormatBytes(want.MemoryBytes), change.FormatBytes(want.CacheBytes)))
+		return nil, reject.Invalid(fmt.Errorf("prepare to shrink %q: a limit of %s with a cache of %s is invalid", in.ID, units.RoundedBytes(want.MemoryBytes, 2), units.RoundedBytes(want.CacheBytes, 2)))
 	}
 	if want.CacheBytes >= want.MemoryBytes {
 		return nil, reject.Refused(fmt.Errorf("prepare to shrink %q: a cache of %dMi leaves no memory for the rest of the server within a limit of %dMi", in.ID, want.CacheBytes>>20, want.MemoryBytes>>20))

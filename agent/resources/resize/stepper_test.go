@@ -13,10 +13,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
@@ -463,7 +463,7 @@ func TestTheServersCacheGoesWithItsLimit(t *testing.T) {
 		out, _, err := c.a.stepper.Start(t.Context(), "dry", "orders", resize, Options{DryRun: true})
 		require.NoError(t, err)
 		require.Contains(t, out.Reasons, "the cache fits")
-		require.Equal(t, "resize the server's cache from 512Mi to "+change.FormatBytes(want<<20), out.Changes[0])
+		require.Equal(t, "resize the server's cache from 512Mi to "+units.RoundedBytes(want<<20, 2), out.Changes[0])
 		require.Empty(t, c.fits)
 
 		_, err = c.ask(resize)

@@ -4,10 +4,10 @@ package sizing
 
 import (
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Config contains the settings of the instance's policy.
@@ -137,6 +137,4 @@ func streak(before, length time.Duration, condition bool) time.Duration {
 	return before + length
 }
 
-func formatBytes(n float64) string {
-	return state.FormatBytes(n, func(n float64) string { return fmt.Sprint(math.Round(10*n) / 10) })
-}
+func formatBytes(n float64) string { return units.RoundedBytes(n, 1) }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // minHeadroom is the minimum gap between memory usage and the limit. It allows a few new connections.
@@ -66,7 +66,7 @@ func sizeText(n int64) string {
 	if n >= 1<<20 {
 		n = n >> 20 << 20
 	}
-	return state.FormatBytes(float64(n), nil)
+	return units.FormatBytes(float64(n), nil)
 }
 
 func roundUpMiB(n int64) int64 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // printActive prints the results of the active probes, if any instance has them enabled.
@@ -27,7 +28,7 @@ func (c *client) printActive(in []*agentpb.Instance) error {
 			lag = "stopped"
 		}
 		if a.LagBytes != nil {
-			behind = size(int64(a.GetLagBytes()))
+			behind = units.Size(int64(a.GetLagBytes()))
 		}
 		if a.GetHeartbeatAge() != nil {
 			heartbeat = a.GetHeartbeatAge().AsDuration().Round(time.Millisecond).String()
@@ -51,7 +52,7 @@ func yesNo(b *bool) string {
 func probes(a *agentpb.Active) string {
 	var words []string
 	for _, p := range a.GetProbes() {
-		words = append(words, p.GetKind()+" "+shortDuration(p.GetTook().AsDuration()))
+		words = append(words, p.GetKind()+" "+units.RoundedDuration(p.GetTook().AsDuration()))
 	}
 	return strings.Join(words, ", ")
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
@@ -66,7 +67,7 @@ func (c *client) printResources(instance string, has *agentpb.Resources) {
 		burst = " (burst " + cpu(b) + ")"
 	}
 	fmt.Fprintf(c.out, "%s: CPU %s%s, memory %s (in use %s), cpus %s, memory nodes %s\n", instance,
-		cpu(has.GetCpuMillicores()), burst, limit(has.GetMemoryLimitBytes()), size(has.GetMemoryInUseBytes()), has.GetCpus(), has.GetMemoryNodes())
+		cpu(has.GetCpuMillicores()), burst, limit(has.GetMemoryLimitBytes()), units.Size(has.GetMemoryInUseBytes()), has.GetCpus(), has.GetMemoryNodes())
 }
 
 func (c *client) pinCommand() *cobra.Command {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
@@ -174,7 +175,7 @@ func (c *client) printKinds(all []kindInfo) error {
 		if !k.Resumable {
 			resumable = "no"
 		}
-		row(t, k.Name, k.Family, k.Ending, recoverable, resumable, k.Needs, k.Tier, screen.Duration(k.longest), strings.Join(params, " "))
+		row(t, k.Name, k.Family, k.Ending, recoverable, resumable, k.Needs, k.Tier, units.ExactDuration(k.longest), strings.Join(params, " "))
 	}
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)

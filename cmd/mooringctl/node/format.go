@@ -5,27 +5,19 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/numa"
 )
-
-// size formats bytes with a Kubernetes suffix.
-func size(b int64) string { return screen.Size(b) }
-
-// cores formats millicores as a decimal number of CPUs.
-func cores(m int64) string { return strconv.FormatFloat(float64(m)/1000, 'f', -1, 64) }
 
 // limit formats a memory limit. 0 means no limit.
 func limit(b int64) string {
 	if b == 0 {
 		return "none"
 	}
-	return size(b)
+	return units.Size(b)
 }
 
 // cpu formats a CPU limit in millicores as a Kubernetes quantity. 0 means no limit.
@@ -58,17 +50,6 @@ func share(i *agentpb.Instance) string {
 		return "-"
 	}
 	return fmt.Sprintf("%.1f%%", 100*i.GetLocalShare())
-}
-
-// shortDuration rounds a duration for display.
-func shortDuration(d time.Duration) string {
-	switch {
-	case d >= time.Second:
-		return d.Round(time.Millisecond).String()
-	case d >= time.Millisecond:
-		return d.Round(10 * time.Microsecond).String()
-	}
-	return d.Round(100 * time.Nanosecond).String()
 }
 
 func params(p map[string]string) string {

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
@@ -187,7 +188,7 @@ func (c *client) connect(ctx context.Context, f func(context.Context, *grpc.Clie
 		case codes.Canceled:
 			text = "interrupted; run `mooringctl status` to see which operations the agent continues"
 		case codes.DeadlineExceeded:
-			text = fmt.Sprintf("the agent did not finish within %s and continues in the background; check `mooringctl status`", screen.Duration(c.timeout))
+			text = fmt.Sprintf("the agent did not finish within %s and continues in the background; check `mooringctl status`", units.ExactDuration(c.timeout))
 		}
 		return &agentError{s.Code(), text}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -167,17 +168,17 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 	for _, n := range nodes {
 		others := max(0, n.TotalBytes-n.FreeBytes-n.InstanceBytes)
 		fmt.Fprintf(c.out, "NUMA node %d, CPUs %s%s\n", n.ID, n.CPUs, n.topologyText())
-		fmt.Fprintf(c.out, "  CPU     [%s] %s of %s CPUs allocated\n", bar(n.CPUMillicores, n.SetAsideMillicores, 0), cores(n.SetAsideMillicores), cores(n.CPUMillicores))
+		fmt.Fprintf(c.out, "  CPU     [%s] %s of %s CPUs allocated\n", bar(n.CPUMillicores, n.SetAsideMillicores, 0), units.Cores(n.SetAsideMillicores), units.Cores(n.CPUMillicores))
 		fmt.Fprintf(c.out, "  memory  [%s] %s instances (#), %s other processes and cache (+), %s free of %s\n",
-			bar(n.TotalBytes, n.InstanceBytes, others), size(n.InstanceBytes), size(others), size(n.FreeBytes), size(n.TotalBytes))
+			bar(n.TotalBytes, n.InstanceBytes, others), units.Size(n.InstanceBytes), units.Size(others), units.Size(n.FreeBytes), units.Size(n.TotalBytes))
 		if n.Cores > 0 { // 0 for a node without CPUs
 			fmt.Fprintf(c.out, "  spare   %s CPUs and %s for new instances, of which %s CPUs and %s are stranded\n",
-				cores(n.RoomMillicores), size(n.RoomBytes), cores(n.StrandedMillicores), size(n.StrandedBytes))
+				units.Cores(n.RoomMillicores), units.Size(n.RoomBytes), units.Cores(n.StrandedMillicores), units.Size(n.StrandedBytes))
 		}
 		if len(n.Instances) > 0 {
 			t := c.table("  INSTANCE", "ID", "ROLE", "CPU", "MEMORY HERE", "PINNED TO", "DISK")
 			for _, i := range n.Instances {
-				row(t, "  "+i.Name, i.ID, i.Role, cpu(i.CPUMillicores), size(i.Bytes), i.place(), i.disk())
+				row(t, "  "+i.Name, i.ID, i.Role, cpu(i.CPUMillicores), units.Size(i.Bytes), i.place(), i.disk())
 			}
 			if err := t.Flush(); err != nil {
 				return fmt.Errorf("print: %w", err)

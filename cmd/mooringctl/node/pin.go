@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // moveLatencyTimeout is how long to wait for the latency after a NUMA move. It covers one full 10s measurement
@@ -104,7 +105,7 @@ func latencyImpact(m *agentpb.LastMove) string {
 		took *agentpb.StatementTimes
 	}{{"before the move", m.GetBefore()}, {"during it", m.GetDuring()}, {"after it", m.GetAfter()}} {
 		if p.took != nil {
-			parts = append(parts, fmt.Sprintf("p99 %s (median %s) %s", shortDuration(p.took.GetP99().AsDuration()), shortDuration(p.took.GetP50().AsDuration()), p.when))
+			parts = append(parts, fmt.Sprintf("p99 %s (median %s) %s", units.RoundedDuration(p.took.GetP99().AsDuration()), units.RoundedDuration(p.took.GetP50().AsDuration()), p.when))
 		}
 	}
 	if len(parts) == 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 func (c *client) planCommand() *cobra.Command {
@@ -56,9 +56,9 @@ func (c *client) printPlan(moves []*agentpb.PlannedMove) {
 }
 
 func cost(m *agentpb.PlannedMove) string {
-	copied := fmt.Sprintf("copy %s of memory to NUMA node %d", size(m.GetBytes()), m.GetTo())
+	copied := fmt.Sprintf("copy %s of memory to NUMA node %d", units.Size(m.GetBytes()), m.GetTo())
 	if m.Takes == nil {
 		return copied + "; duration unknown until this agent has migrated memory once"
 	}
-	return fmt.Sprintf("%s, which takes about %v", copied, screen.Duration(max(time.Second, m.GetTakes().AsDuration().Round(time.Second))))
+	return fmt.Sprintf("%s, which takes about %v", copied, units.ExactDuration(max(time.Second, m.GetTakes().AsDuration().Round(time.Second))))
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/resources/profile"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
@@ -115,7 +116,7 @@ func (c *client) printPool(p *agentpb.Pool) error {
 			where = fmt.Sprintf("NUMA node %d", s.GetNumaNode())
 		}
 		if s.GetResource() != "cpu" {
-			text = size
+			text = units.Size
 		}
 		if above == "free" {
 			above = "-"
@@ -135,7 +136,7 @@ func (c *client) printPool(p *agentpb.Pool) error {
 		if s.NumaNode == nil && s.GetReserved() > 0 {
 			text := cpu
 			if s.GetResource() != "cpu" {
-				text = size
+				text = units.Size
 			}
 			fmt.Fprintf(c.out, "\n%s of %s is reserved for resizes in progress\n", text(s.GetReserved()), s.GetResource())
 		}
@@ -146,7 +147,7 @@ func (c *client) printPool(p *agentpb.Pool) error {
 	}
 	for _, m := range p.GetMoves() {
 		fmt.Fprintf(c.out, "\nNUMA node %d is above its yellow threshold and node %d has capacity: mooringctl pin %s --node %d\n  %s of memory would move; %s\n",
-			m.GetFrom(), m.GetTo(), m.GetInstance(), m.GetTo(), size(m.GetBytes()), moveSchedule(mover, m))
+			m.GetFrom(), m.GetTo(), m.GetInstance(), m.GetTo(), units.Size(m.GetBytes()), moveSchedule(mover, m))
 	}
 	if m := p.GetLast(); m != nil {
 		came := "done"

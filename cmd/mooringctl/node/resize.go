@@ -18,6 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
@@ -76,7 +77,7 @@ func (c *client) resize(ctx context.Context, r *agentpb.ApplyRequest) error {
 // which the agent could detect the duplicate.
 func (c *client) recoverResize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	if c.format != "json" {
-		fmt.Fprintf(c.out, "the agent exited before it responded; waiting up to %s for it to restart\n", screen.Duration(c.timeout))
+		fmt.Fprintf(c.out, "the agent exited before it responded; waiting up to %s for it to restart\n", units.ExactDuration(c.timeout))
 	}
 	in, err := c.awaitInstance(ctx, r.GetInstance())
 	if err != nil {
@@ -182,7 +183,7 @@ func (c *client) watchResize(ctx context.Context, id, uid string, aborted bool) 
 		case ctx.Err() != nil:
 			return &localError{fmt.Errorf("stopped watching; the resize continues: run `mooringctl resize %s` to see its status, or add --abort to roll it back", id)}
 		case z == nil && time.Since(lastSeen) > c.timeout:
-			return &localError{errors.Join(fmt.Errorf("no status received for %s in %s; the resize continues whenever the agent is running", id, screen.Duration(c.timeout)), err)}
+			return &localError{errors.Join(fmt.Errorf("no status received for %s in %s; the resize continues whenever the agent is running", id, units.ExactDuration(c.timeout)), err)}
 		case z == nil:
 		case z.GetUid() != uid:
 			return &localError{fmt.Errorf("another resize of %s has started in the meantime", id)}

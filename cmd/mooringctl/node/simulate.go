@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/numa/simulate"
 )
 
@@ -148,7 +149,7 @@ func (c *client) printSimulation(s *simulation) error {
 		return c.json(s)
 	}
 	fmt.Fprintf(c.out, "%d machines of %d NUMA nodes with %d CPUs and %s; %d days, %d events\n\n",
-		s.Machines, s.Nodes, s.CPUs, size(s.MemoryBytes), s.Days, s.Events)
+		s.Machines, s.Nodes, s.CPUs, units.Size(s.MemoryBytes), s.Days, s.Events)
 	percent := func(share float64) string { return fmt.Sprintf("%.1f%%", 100*share) }
 	t := c.table("STRATEGY", "STRANDED CPU", "STRANDED MEMORY", "REMOTE", "PLACED", "REJECTED", "TURNED AWAY", "RECREATED", "MOVED",
 		"MOVES/INSTANCE/MONTH")

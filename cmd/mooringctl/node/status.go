@@ -13,6 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
@@ -89,7 +90,7 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	fmt.Fprintf(c.out, "%d unrecognized listening processes ignored\n\n", s.GetUnknownListeners())
 	t := c.table("NUMA NODE", "CPUS", "MEMORY", "FREE", "DISTANCES")
 	for _, n := range s.GetNodes() {
-		row(t, n.GetId(), n.GetCpus(), size(n.GetTotalBytes()), size(n.GetFreeBytes()), strings.Trim(fmt.Sprint(n.GetDistances()), "[]"))
+		row(t, n.GetId(), n.GetCpus(), units.Size(n.GetTotalBytes()), units.Size(n.GetFreeBytes()), strings.Trim(fmt.Sprint(n.GetDistances()), "[]"))
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -182,7 +183,7 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 		}
 		mean := "-"
 		if n > 0 {
-			mean = shortDuration(sum / time.Duration(n))
+			mean = units.RoundedDuration(sum / time.Duration(n))
 		}
 		note := i.GetShared()
 		if note == "" {
@@ -200,7 +201,7 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 			statements, note = "-", cmp.Or(note, "statements are not timed or audited for this engine")
 		}
 		row(t, i.GetName(), i.GetId(), i.GetEngine(), strings.Trim(fmt.Sprint(i.GetPorts()), "[]"), cpu(r.GetCpuMillicores()),
-			limit(r.GetMemoryLimitBytes()), size(r.GetMemoryInUseBytes()), numaNode(i), share(i), statements, mean, note)
+			limit(r.GetMemoryLimitBytes()), units.Size(r.GetMemoryInUseBytes()), numaNode(i), share(i), statements, mean, note)
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -256,10 +257,10 @@ func (c *client) printOperations(in []*agentpb.Instance) error {
 			}
 			unknown := unknownOutcomes(i, o)
 			if unknown == 0 || unknown < o.GetCount() {
-				row(t, i.GetName(), o.GetName(), outcome, o.GetCount()-unknown, shortDuration(mean))
+				row(t, i.GetName(), o.GetName(), outcome, o.GetCount()-unknown, units.RoundedDuration(mean))
 			}
 			if unknown > 0 {
-				row(t, i.GetName(), o.GetName(), "unknown", unknown, shortDuration(mean))
+				row(t, i.GetName(), o.GetName(), "unknown", unknown, units.RoundedDuration(mean))
 			}
 		}
 	}

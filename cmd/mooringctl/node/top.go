@@ -13,6 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
@@ -117,7 +118,7 @@ func (t *top) wait(ctx context.Context, a agentpb.AgentClient) error {
 	defer tick.Stop()
 	for end := time.Now().Add(t.client.timeout); t.old == nil; {
 		if time.Now().After(end) {
-			return &localError{fmt.Errorf("top: the agent has not refreshed its counters in %s; check `mooringctl status`", screen.Duration(t.client.timeout))}
+			return &localError{fmt.Errorf("top: the agent has not refreshed its counters in %s; check `mooringctl status`", units.ExactDuration(t.client.timeout))}
 		}
 		select {
 		case <-ctx.Done():

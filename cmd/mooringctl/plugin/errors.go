@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -88,7 +88,7 @@ func (c *Client) APIError(action string, err error) error {
 	case errors.Is(err, context.Canceled):
 		return Failf("%s: interrupted%s", action, c.unconfirmedWrite(action))
 	case errors.Is(err, context.DeadlineExceeded):
-		return Failf("%s: the API server did not respond within %s%s", action, screen.Duration(c.RequestTimeout), c.unconfirmedWrite(action))
+		return Failf("%s: the API server did not respond within %s%s", action, units.ExactDuration(c.RequestTimeout), c.unconfirmedWrite(action))
 	case errors.As(err, &unreachable) && loginFailure.MatchString(unreachable.Err.Error()):
 		return Failf("%s: cannot log in: %w; renew the login in your kubeconfig", action, unreachable.Err)
 	case errors.As(err, &unreachable):

@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // These limit the rows of ended connections.
@@ -91,7 +92,7 @@ func endedTable(title string, all []Ended, limit int) []string {
 		}
 		t.add(row...)
 	}
-	lines := append([]string{fmt.Sprintf("%s within %s:", title, shortDuration(toDuration(period)))}, t.lines()...)
+	lines := append([]string{fmt.Sprintf("%s within %s:", title, units.CompactDuration(toDuration(period)))}, t.lines()...)
 	if more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}

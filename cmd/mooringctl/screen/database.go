@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -31,7 +32,7 @@ type DatabaseView struct {
 func (v DatabaseView) Lines(d *query.Database) []string {
 	health, reason := d.Verdict()
 	lines := []string{
-		Clean(fmt.Sprintf("database %s: %s, over %s", d.Name, d.Size(), shortDuration(d.To.Sub(d.From)))),
+		Clean(fmt.Sprintf("database %s: %s, over %s", d.Name, d.Size(), units.CompactDuration(d.To.Sub(d.From)))),
 		Clean(strings.ToUpper(health) + "  " + reason),
 	}
 	if d.Widened {
@@ -80,16 +81,16 @@ func activityCells(a *query.Activity) []string {
 	if a == nil {
 		return []string{unknown, unknown}
 	}
-	return []string{number(a.CallsPerSecond), number(a.Load)}
+	return []string{units.CompactNumber(a.CallsPerSecond), units.CompactNumber(a.Load)}
 }
 
 func memberCells(m query.Member) []string {
 	lag := "-"
 	switch {
 	case m.LagSeconds != nil:
-		lag = shortDuration(toDuration(*m.LagSeconds))
+		lag = units.CompactDuration(toDuration(*m.LagSeconds))
 	case m.LagBytes != nil:
-		lag = state.FormatBytes(float64(*m.LagBytes), number)
+		lag = units.FormatBytes(float64(*m.LagBytes), units.CompactNumber)
 	case m.Role == state.RoleReplica:
 		lag = unknown
 	}
@@ -129,10 +130,10 @@ func (v DatabaseView) statementLines(d *query.Database) []string {
 		left: map[int]bool{3: true, 4: true, 6: true, 7: true},
 	}
 	for _, s := range v.statements(d) {
-		t.add(number(s.Load), number(s.CallsPerSecond), fmt.Sprint(s.Shards, "/", len(d.Shards)),
-			dash(s.Busiest.Value > 0, percent(s.Busiest.Value)+" "+s.Busiest.Shard),
-			dash(s.Slowest.Value > 0, shortDuration(toDuration(s.Slowest.Value))+" "+s.Slowest.Shard),
-			dash(s.MedianSeconds > 0, shortDuration(toDuration(s.MedianSeconds))), s.Digest, cmp.Or(s.Text, "-"))
+		t.add(units.CompactNumber(s.Load), units.CompactNumber(s.CallsPerSecond), fmt.Sprint(s.Shards, "/", len(d.Shards)),
+			dash(s.Busiest.Value > 0, units.FixedPercent(s.Busiest.Value)+" "+s.Busiest.Shard),
+			dash(s.Slowest.Value > 0, units.CompactDuration(toDuration(s.Slowest.Value))+" "+s.Slowest.Shard),
+			dash(s.MedianSeconds > 0, units.CompactDuration(toDuration(s.MedianSeconds))), s.Digest, cmp.Or(s.Text, "-"))
 	}
 	if len(t.rows) == 0 {
 		return nil

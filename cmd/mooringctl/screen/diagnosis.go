@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 )
 
@@ -60,7 +61,7 @@ func (d Diagnosis) digests(all []*agentpb.DigestLoad) string {
 	t := table{head: strings.Fields("LOAD CALLS/S MEAN TIME DIGEST TEXT"), left: map[int]bool{3: true, 4: true, 5: true}}
 	for _, x := range all {
 		split := TimeSplit(x.GetTimeSplit())
-		t.add(number(x.GetLoad()), number(x.GetCallsPerSecond()), dash(x.Mean != nil, shortDuration(x.GetMean().AsDuration())),
+		t.add(units.CompactNumber(x.GetLoad()), units.CompactNumber(x.GetCallsPerSecond()), dash(x.Mean != nil, units.CompactDuration(x.GetMean().AsDuration())),
 			dash(split.Total() > 0, fmt.Sprintf("%s %.0f%%", split.Largest(), 100*split.Share(split.Largest()))),
 			x.GetId(), cmp.Or(x.GetText(), "-"))
 	}

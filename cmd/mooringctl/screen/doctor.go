@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Capability is the result of one of the agent's probes.
@@ -77,14 +79,14 @@ func WriteCheckup(w io.Writer, c Checkup) error {
 	verdict := "no problems found"
 	switch {
 	case len(problems) > 0 && c.Incomplete:
-		verdict = count(len(problems), "problem") + " found, and some checks could not run"
+		verdict = units.Counted(len(problems), "problem") + " found, and some checks could not run"
 	case len(problems) > 0:
-		verdict = count(len(problems), "problem") + " found"
+		verdict = units.Counted(len(problems), "problem") + " found"
 	case c.Incomplete || len(c.Capabilities) == 0:
 		verdict = "unknown, because some checks could not run"
 	}
 	if len(off) > 0 {
-		verdict += "; " + count(len(off), "option") + " switched off"
+		verdict += "; " + units.Counted(len(off), "option") + " switched off"
 	}
 	fmt.Fprintf(&b, "Verdict: %s\n", verdict)
 	_, err := io.WriteString(w, b.String())
@@ -100,11 +102,4 @@ func writeSection(b *strings.Builder, title string, rows [][]string) {
 		t.add("  "+r[0], strings.ReplaceAll(r[1], "\n", "; "))
 	}
 	fmt.Fprintf(b, "%s:\n%s\n\n", title, strings.Join(t.lines()[1:], "\n"))
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
 }

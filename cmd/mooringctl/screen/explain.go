@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
@@ -58,7 +59,7 @@ func pageFindings(name string, r *agentpb.ExplainReply, verdict string, view fin
 	var b strings.Builder
 	columns, clock := view.columns, view.clock
 	writeLine(&b, columns, "", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s",
-		name, r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), shortDuration(r.GetHistory().AsDuration())))
+		name, r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), units.CompactDuration(r.GetHistory().AsDuration())))
 	writeLine(&b, columns, "", "", verdict)
 	if r.GetWidened() {
 		writeLine(&b, columns, "", "", widened)

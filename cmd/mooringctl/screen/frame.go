@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -276,7 +277,7 @@ func (f *Frame) Lines(columns int) []string {
 	if f.Namespace != "" {
 		head = "namespace " + f.Namespace
 	}
-	head += fmt.Sprintf("  %s  over %s", f.Time.Local().Format(time.TimeOnly), shortDuration(toDuration(f.Interval)))
+	head += fmt.Sprintf("  %s  over %s", f.Time.Local().Format(time.TimeOnly), units.CompactDuration(toDuration(f.Interval)))
 	if f.Lost > 0 {
 		head += fmt.Sprintf("  %d not counted", f.Lost)
 	}
@@ -322,7 +323,7 @@ func (f *Frame) instanceLines() []string {
 		if p == nil {
 			return "-"
 		}
-		return percent(*p)
+		return units.FixedPercent(*p)
 	}
 	for _, in := range f.Instances {
 		rates, known := !in.New && in.Timed, in.Blocked != nil
@@ -337,11 +338,11 @@ func (f *Frame) instanceLines() []string {
 		}
 		cpu := part(in.CPUOfLimit)
 		if in.CPUOfLimit == nil && in.CPU != nil {
-			cpu = number(*in.CPU) + "c"
+			cpu = units.CompactNumber(*in.CPU) + "c"
 		}
-		t.add(in.Name, in.Engine, dash(rates, number(in.Calls)), dash(rates, lowerBound(in.Errors, in.ErrorsUnknown)), dash(rates, shortDuration(toDuration(in.Mean))), dash(rates, shortDuration(toDuration(in.P99))),
-			dash(known, fmt.Sprint(in.InFlight)), dash(rates, number(in.Load)), cpu, part(in.Throttled), part(in.MemoryOfLimit), part(in.Blocked),
-			dash(known, fmt.Sprint(in.OpenTransactions)), dash(known, shortDuration(toDuration(in.OldestTransaction))), note)
+		t.add(in.Name, in.Engine, dash(rates, units.CompactNumber(in.Calls)), dash(rates, lowerBound(in.Errors, in.ErrorsUnknown)), dash(rates, units.CompactDuration(toDuration(in.Mean))), dash(rates, units.CompactDuration(toDuration(in.P99))),
+			dash(known, fmt.Sprint(in.InFlight)), dash(rates, units.CompactNumber(in.Load)), cpu, part(in.Throttled), part(in.MemoryOfLimit), part(in.Blocked),
+			dash(known, fmt.Sprint(in.OpenTransactions)), dash(known, units.CompactDuration(toDuration(in.OldestTransaction))), note)
 	}
 	if len(f.Instances) == 0 {
 		return append(t.lines(), "no instances")
@@ -365,7 +366,7 @@ func (f *Frame) digestLines(columns int) []string {
 		t.left[i] = true
 	}
 	for _, d := range slices.DeleteFunc(slices.Clone(f.Digests), f.isSummed) {
-		row := []string{number(d.Load), percent(d.Share), number(d.Calls), shortDuration(toDuration(d.Mean)), shortDuration(toDuration(d.P99)),
+		row := []string{units.CompactNumber(d.Load), units.FixedPercent(d.Share), units.CompactNumber(d.Calls), units.CompactDuration(toDuration(d.Mean)), units.CompactDuration(toDuration(d.P99)),
 			lowerBound(d.RowsPer, d.ErrorsUnknown), lowerBound(d.Errors, d.ErrorsUnknown)}
 		if d.TimeUnknown {
 			row = append(row[:3], unknown, unknown, unknown, unknown)
@@ -374,7 +375,7 @@ func (f *Frame) digestLines(columns int) []string {
 			}
 		}
 		if abandoned {
-			row = append(row, number(d.Abandoned))
+			row = append(row, units.CompactNumber(d.Abandoned))
 		}
 		if split {
 			row = append(row, d.mainClasses())
@@ -398,11 +399,11 @@ func (f *Frame) waitLines() []string {
 		row := []string{in.Name}
 		for w := range trend.WaitCount {
 			n, known := in.Waits[w.String()]
-			row = append(row, dash(known && !in.New, number(n)))
+			row = append(row, dash(known && !in.New, units.CompactNumber(n)))
 		}
 		mean := "-"
 		if in.FsyncMean != nil && !in.New {
-			mean = shortDuration(toDuration(*in.FsyncMean))
+			mean = units.CompactDuration(toDuration(*in.FsyncMean))
 		}
 		t.add(append(row, mean)...)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Incidents renders the incidents of instances, by their name, in the order of their start. Unless d is brief, each
@@ -45,7 +46,7 @@ func (d Diagnosis) Incidents(byName map[string]*agentpb.Incidents) string {
 	for _, r := range rows {
 		f, length, blocker := r.GetFinding(), "ongoing", "-"
 		if f.GetUntil() != nil {
-			length = shortDuration(f.GetUntil().AsTime().Sub(f.GetSince().AsTime()).Round(time.Second))
+			length = units.CompactDuration(f.GetUntil().AsTime().Sub(f.GetSince().AsTime()).Round(time.Second))
 		}
 		if chain := r.GetBlocking().GetChain(); len(chain) > 0 {
 			s := chain[0].GetSession()

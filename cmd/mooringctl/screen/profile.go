@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/resources/profile"
 )
 
@@ -108,16 +109,16 @@ func weekRow(r *agentpb.ProfileReply, x *agentpb.ProfiledResource) []string {
 func amount(resource string, v float64) string {
 	switch resource {
 	case profile.CPU.String():
-		return number(v/1000) + " CPUs"
+		return units.CompactNumber(v/1000) + " CPUs"
 	case profile.Memory.String(), profile.WorkingSet.String():
 		if v >= 10<<30 {
-			return number(v/(1<<30)) + " GiB"
+			return units.CompactNumber(v/(1<<30)) + " GiB"
 		}
-		return number(v/(1<<20)) + " MiB"
+		return units.CompactNumber(v/(1<<20)) + " MiB"
 	case profile.IO.String():
-		return number(v/(1<<20)) + " MiB/s"
+		return units.CompactNumber(v/(1<<20)) + " MiB/s"
 	}
-	return number(v) + "/s"
+	return units.CompactNumber(v) + "/s"
 }
 
 // WriteAdvice prints the reply of the Advise RPC, wrapped to the given width.
@@ -128,7 +129,7 @@ func WriteAdvice(w io.Writer, r *agentpb.AdviseReply, columns int) error {
 		text := fmt.Sprintf("%s  %s of %s from %s to %s", strings.ToUpper(a.GetKind()), a.GetResource(), a.GetInstance(),
 			amount(a.GetResource(), float64(a.GetLimit())), amount(a.GetResource(), float64(a.GetProposed())))
 		if a.GetPartner() != "" {
-			text = fmt.Sprintf("%s  %s can share CPUs with %s: the combined peak is %s lower", strings.ToUpper(a.GetKind()), a.GetInstance(), a.GetPartner(), percent(a.GetComplement()))
+			text = fmt.Sprintf("%s  %s can share CPUs with %s: the combined peak is %s lower", strings.ToUpper(a.GetKind()), a.GetInstance(), a.GetPartner(), units.FixedPercent(a.GetComplement()))
 		}
 		line("", "", text)
 		for _, e := range a.GetEvidence() {

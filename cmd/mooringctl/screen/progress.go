@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/resources/profile"
 )
 
@@ -27,13 +28,13 @@ type Progress struct {
 func (p Progress) String() string {
 	parts := []string{fmt.Sprintf("%3d%%", p.Percent), Clean(p.Step)}
 	if p.CPU > 0 {
-		parts = append(parts, "cpu "+number(p.CPUUsed)+" of "+number(p.CPU))
+		parts = append(parts, "cpu "+units.CompactNumber(p.CPUUsed)+" of "+units.CompactNumber(p.CPU))
 	}
 	if p.Memory > 0 {
 		parts = append(parts, "memory "+amount(profile.Memory.String(), float64(p.InUse))+" of "+amount(profile.Memory.String(), float64(p.Memory)))
 	}
 	if p.P99 > 0 {
-		parts = append(parts, "p99 "+shortDuration(p.P99))
+		parts = append(parts, "p99 "+units.CompactDuration(p.P99))
 	}
 	return strings.Join(parts, "  ")
 }

@@ -4,6 +4,8 @@ import (
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Quantity formats q, or returns "" for nil.
@@ -17,7 +19,7 @@ func Quantity(q *resource.Quantity) string {
 // MemoryQuantity formats a memory quantity. It adds a unit to a plain number of bytes.
 func MemoryQuantity(q *resource.Quantity) string {
 	if bytes, err := strconv.ParseInt(Quantity(q), 10, 64); err == nil {
-		return Size(bytes)
+		return units.Size(bytes)
 	}
 	return Quantity(q)
 }
@@ -35,5 +37,5 @@ func Bytes(v *float64) string {
 	if v == nil {
 		return "none"
 	}
-	return Size(int64(*v))
+	return units.Size(int64(*v))
 }

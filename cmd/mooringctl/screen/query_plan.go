@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // QueryPlan renders the output of query-plan.
@@ -62,7 +63,7 @@ func (q QueryPlan) Tree(title string, p *agentpb.ExecutionPlan) string {
 			text += " (" + strings.Join(n.GetColumns(), ", ") + ")"
 		}
 		t.add(mark, fmt.Sprintf("%.0f%%", 100*n.GetCostShare()), dash(n.Rows != nil, fmt.Sprintf("%.0f", n.GetRows())),
-			dash(n.Cost != nil, number(n.GetCost())), branch+text)
+			dash(n.Cost != nil, units.CompactNumber(n.GetCost())), branch+text)
 		for i, child := range n.GetChildren() {
 			if i < len(n.GetChildren())-1 {
 				add(child, indent+"├─ ", indent+"│  ")
@@ -95,8 +96,8 @@ func (q QueryPlan) tables(all []*agentpb.PlannedTable) string {
 	for _, x := range all {
 		age := max(time.Second, q.Now.Sub(x.GetAnalyzed().AsTime()).Round(time.Second))
 		row := []string{
-			x.GetSchema() + "." + x.GetName(), dash(x.Rows != nil, fmt.Sprint(x.GetRows())), Size(x.GetDataBytes()), Size(x.GetIndexBytes()),
-			dash(x.Analyzed != nil, shortDuration(age)+" ago"), dash(x.ModifiedRows != nil, fmt.Sprint(x.GetModifiedRows())),
+			x.GetSchema() + "." + x.GetName(), dash(x.Rows != nil, fmt.Sprint(x.GetRows())), units.Size(x.GetDataBytes()), units.Size(x.GetIndexBytes()),
+			dash(x.Analyzed != nil, units.CompactDuration(age)+" ago"), dash(x.ModifiedRows != nil, fmt.Sprint(x.GetModifiedRows())),
 		}
 		if len(x.GetIndexes()) == 0 {
 			t.add(append(row, "none")...)
@@ -113,10 +114,10 @@ func (q QueryPlan) tables(all []*agentpb.PlannedTable) string {
 func (q QueryPlan) advice(a *agentpb.IndexAdvice) string {
 	t := table{head: []string{"INDEX", "CALLS/S", "DIGEST", "TEXT"}, left: map[int]bool{0: true, 2: true, 3: true}}
 	for _, s := range a.GetHelps() {
-		t.add("helps", number(s.GetCallsPerSecond()), s.GetDigest(), s.GetText())
+		t.add("helps", units.CompactNumber(s.GetCallsPerSecond()), s.GetDigest(), s.GetText())
 	}
 	for _, s := range a.GetWrites() {
-		t.add("slows", number(s.GetCallsPerSecond()), s.GetDigest(), s.GetText())
+		t.add("slows", units.CompactNumber(s.GetCallsPerSecond()), s.GetDigest(), s.GetText())
 	}
 	t.fitStatements(q.Columns)
 	return q.wrapped("", "Index advice, "+a.Verdict()) + "  " + Clean(a.GetDdl()) + "\n" + strings.Join(t.lines(), "\n")

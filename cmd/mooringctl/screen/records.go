@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -63,7 +64,7 @@ func (v Records) list(all []query.Record) string {
 	t.left = leftColumns(len(t.head), slices.Index(t.head, "TOOK"))
 	for _, r := range all {
 		x := r.Record.Value
-		t.add(r.End().In(v.Zone).Format("01-02 15:04:05.000"), r.Member, x.GetKind(), dash(r.Duration() > 0, shortDuration(r.Duration())),
+		t.add(r.End().In(v.Zone).Format("01-02 15:04:05.000"), r.Member, x.GetKind(), dash(r.Duration() > 0, units.CompactDuration(r.Duration())),
 			shortName(x.GetUser()), shortName(cmp.Or(r.Workload, x.GetClient())), shortName(x.GetCode()), r.Text())
 	}
 	t.fitStatements(max(v.Columns, Width(t.lines()[0])-len("STATEMENT")+minStatementWidth))
@@ -86,8 +87,8 @@ func (v Records) groups(r *query.Records) string {
 		for i := range row {
 			row[i] = cmp.Or(row[i], "-")
 		}
-		row = append(row, fmt.Sprint(g.GetCount()), fmt.Sprint(g.GetFailed()), shortDuration(g.GetTotal().AsDuration()),
-			shortDuration(g.GetLongest().AsDuration()), g.GetFirst().AsTime().In(v.Zone).Format(layout),
+		row = append(row, fmt.Sprint(g.GetCount()), fmt.Sprint(g.GetFailed()), units.CompactDuration(g.GetTotal().AsDuration()),
+			units.CompactDuration(g.GetLongest().AsDuration()), g.GetFirst().AsTime().In(v.Zone).Format(layout),
 			g.GetLast().AsTime().In(v.Zone).Format(layout))
 		if byDigest {
 			row = append(row, Cut(Clean(g.GetText()), sessionTextWidth))
@@ -104,7 +105,7 @@ func waitsText(x *agentpb.Record) string {
 	var parts []string
 	for _, c := range classes {
 		if split.Of(c) > 0 && split.Share(c) >= 0.01 {
-			parts = append(parts, shortDuration(split.Of(c))+" "+c.Label())
+			parts = append(parts, units.CompactDuration(split.Of(c))+" "+c.Label())
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -113,7 +114,7 @@ func waitsText(x *agentpb.Record) string {
 func (v Records) execution(r query.Record) string {
 	x := r.Record.Value
 	var b strings.Builder
-	writeLine(&b, v.Columns, "", "", fmt.Sprintf("%s on %s, %s, ended %s", x.GetKind(), r.Place(), shortDuration(r.Duration()),
+	writeLine(&b, v.Columns, "", "", fmt.Sprintf("%s on %s, %s, ended %s", x.GetKind(), r.Place(), units.CompactDuration(r.Duration()),
 		r.End().In(v.Zone).Format(time.RFC3339Nano)))
 	for _, fact := range [][2]string{
 		{"statement", r.Text()}, {"digest", x.GetDigest()}, {"time", waitsText(x)}, {"error", x.GetCode()},
@@ -143,7 +144,7 @@ func (v Records) path(p *query.Path) string {
 		}
 		from := min(column(r.Start()), pathColumns-1)
 		bar := strings.Repeat("·", from) + strings.Repeat("█", max(1, column(r.End())-from))
-		t.add(r.Place(), shortDuration(r.Duration()), match, bar, cmp.Or(waitsText(r.Record.Value), "-"))
+		t.add(r.Place(), units.CompactDuration(r.Duration()), match, bar, cmp.Or(waitsText(r.Record.Value), "-"))
 	}
 	for _, u := range p.Unknown {
 		t.add(u.Name, "unknown", "-", "", u.Reason)

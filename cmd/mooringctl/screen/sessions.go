@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 const (
@@ -28,7 +29,7 @@ func Sessions(r *agentpb.SessionsReply) string {
 	for _, note := range r.GetNotes() {
 		writeLine(&notes, 110, "", "note: ", note)
 	}
-	load := sessionLoad(r.GetLoad(), shortDuration(r.GetLoadPeriod().AsDuration()))
+	load := sessionLoad(r.GetLoad(), units.CompactDuration(r.GetLoadPeriod().AsDuration()))
 	parts := []string{Clean(title) + "\n", Blockers(r.GetBlocking()), sessionList(r), endedSessions(r.GetEnded()), load, notes.String()}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "\n")
 }
@@ -66,7 +67,7 @@ func sessionTable() *table {
 
 func sessionRow(s *agentpb.Session) []string {
 	name := func(text string) string { return cmp.Or(Cut(Clean(text), sessionNameWidth), "-") }
-	age := func(d time.Duration) string { return dash(d > 0, shortDuration(d)) }
+	age := func(d time.Duration) string { return dash(d > 0, units.CompactDuration(d)) }
 	client := cmp.Or(s.GetClient(), "-")
 	if s.GetWorkload() != "" {
 		client += " (" + s.GetWorkload() + ")"
@@ -123,13 +124,13 @@ func sessionLoad(all []*agentpb.SessionLoad, period string) string {
 		heavier := func(a, b string) int { return cmp.Or(cmp.Compare(sums[b], sums[a]), cmp.Compare(a, b)) }
 		for i, name := range slices.SortedFunc(maps.Keys(sums), heavier) {
 			if i < shownNames {
-				t.add(dimension, name, number(sums[name]))
+				t.add(dimension, name, units.CompactNumber(sums[name]))
 			} else {
 				other += sums[name]
 			}
 		}
 		if other > 0 {
-			t.add(dimension, state.LoadOther, number(other))
+			t.add(dimension, state.LoadOther, units.CompactNumber(other))
 		}
 	}
 	return fmt.Sprintf("Running statements on average, sampled over %s:\n%s\n", period, strings.Join(t.lines(), "\n"))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
@@ -96,9 +97,9 @@ func (f *Frame) splitLines() []string {
 		}
 		row := []string{in.Name}
 		for _, class := range state.WaitClasses() {
-			row = append(row, percent(in.share(class)))
+			row = append(row, units.FixedPercent(in.share(class)))
 		}
-		t.add(append(row, number(in.DiskReadBytes/(1<<20)), number(in.Abandoned))...)
+		t.add(append(row, units.CompactNumber(in.DiskReadBytes/(1<<20)), units.CompactNumber(in.Abandoned))...)
 	}
 	if len(t.rows) == 0 {
 		return nil
@@ -117,7 +118,7 @@ func (f *Frame) runningLines(columns int) []string {
 		left: map[int]bool{1: true, 2: true, 3: true, 4: true},
 	}
 	for _, r := range f.Running[:min(len(f.Running), maxRunningLines)] {
-		t.add(shortDuration(toDuration(r.Age)), dash(r.Blocked, "client"), r.name, r.Digest, cmp.Or(r.Text, r.Operation))
+		t.add(units.CompactDuration(toDuration(r.Age)), dash(r.Blocked, "client"), r.name, r.Digest, cmp.Or(r.Text, r.Operation))
 	}
 	t.fitStatements(columns)
 	return append(t.lines(), "")

@@ -3,7 +3,6 @@ package screen
 import (
 	"fmt"
 	"strings"
-	"time"
 	"unicode"
 
 	"golang.org/x/text/width"
@@ -149,40 +148,6 @@ func (t *table) lines() []string {
 		out = append(out, strings.TrimRight(b.String(), " "))
 	}
 	return out
-}
-
-// number formats a number compactly.
-func number(f float64) string {
-	switch {
-	case f == 0:
-		return "0"
-	case f < 9.995:
-		return fmt.Sprintf("%.2f", f)
-	case f < 99.95:
-		return fmt.Sprintf("%.1f", f)
-	case f < 99999.5:
-		return fmt.Sprintf("%.0f", f)
-	}
-	return fmt.Sprintf("%.3gM", f/1e6)
-}
-
-func percent(share float64) string { return fmt.Sprintf("%.1f%%", share*100) }
-
-// shortDuration formats a duration compactly.
-func shortDuration(d time.Duration) string {
-	switch {
-	case d <= 0:
-		return "0"
-	case d >= time.Hour:
-		return fmt.Sprintf("%dh%02dm", int64(d.Hours()), int64(d.Minutes())%60)
-	case d >= 100*time.Second:
-		return fmt.Sprintf("%dm%02ds", int64(d.Minutes()), int64(d.Seconds())%60)
-	case d >= time.Second:
-		return fmt.Sprintf("%.3gs", d.Seconds())
-	case d >= time.Millisecond:
-		return fmt.Sprintf("%.3gms", float64(d)/1e6)
-	}
-	return fmt.Sprintf("%.3gµs", float64(d)/1e3)
 }
 
 // dash returns the value if it is known, and otherwise "-".

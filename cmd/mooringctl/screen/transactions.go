@@ -8,6 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // DefaultTransactions is the number of transaction templates that top shows by default.
@@ -108,11 +109,11 @@ func (f *Frame) transactionLines(columns int) []string {
 	}
 	t := table{head: strings.Fields("LOAD TX/S COMMIT/S ROLLBACK/S STMTS DATABASE APP TRANSACTION"), left: map[int]bool{7: true}}
 	row := func(rates []string, p PerTransaction, text string) {
-		t.add(append(rates, number(p.Statements),
-			shortDuration(toDuration(p.Database)), shortDuration(toDuration(p.Application)), text)...)
+		t.add(append(rates, units.CompactNumber(p.Statements),
+			units.CompactDuration(toDuration(p.Database)), units.CompactDuration(toDuration(p.Application)), text)...)
 	}
 	for _, x := range f.Transactions {
-		row([]string{number(x.Load), number(x.Calls), number(x.Commits), number(x.Rollbacks)}, x.PerTransaction, x.name+" "+x.ID)
+		row([]string{units.CompactNumber(x.Load), units.CompactNumber(x.Calls), units.CompactNumber(x.Commits), units.CompactNumber(x.Rollbacks)}, x.PerTransaction, x.name+" "+x.ID)
 		for _, s := range x.Steps {
 			row(make([]string, 4), s.PerTransaction, "> "+cmp.Or(s.Text, s.Digest))
 		}

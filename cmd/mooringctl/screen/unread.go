@@ -3,6 +3,7 @@ package screen
 import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // unknown replaces a value that the agent could not read.
@@ -29,11 +30,11 @@ func repliesUnread(digest string, engine state.Engine, u state.Unread) bool {
 func lowerBound(v float64, incomplete bool) string {
 	switch {
 	case !incomplete:
-		return number(v)
+		return units.CompactNumber(v)
 	case v == 0:
 		return unknown
 	}
-	return ">=" + number(v)
+	return ">=" + units.CompactNumber(v)
 }
 
 // gapLines lists what the agent cannot measure for each instance, and how to fix that.

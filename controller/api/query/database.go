@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // Database sums up the members of one database over a period. It answers a query of that type. Roles, states and lags
@@ -221,16 +222,9 @@ func (d *Database) Size() string {
 		nodes[m.Node] = true
 	}
 	delete(nodes, "")
-	shards := counted(len(d.Shards), "shard")
+	shards := units.Counted(len(d.Shards), "shard")
 	if slices.ContainsFunc(d.Shards, func(s Shard) bool { return s.Name == "" }) {
 		shards = "shards unknown"
 	}
-	return shards + ", " + counted(len(members), "member") + " on " + counted(len(nodes), "node")
-}
-
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return shards + ", " + units.Counted(len(members), "member") + " on " + units.Counted(len(nodes), "node")
 }

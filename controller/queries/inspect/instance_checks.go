@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -54,7 +55,7 @@ func replicationLag(m inventory.Member, in inventory.Instance) observation {
 		lag := a.GetLag().AsDuration()
 		return failedIf(lag >= maxLag, "%s behind", duration.HumanDuration(max(0, lag))).withRemedy(remedy)
 	case m.ReportedRole == v1alpha1.Replica && inventory.ReplicatesWithoutLag(in.Instance):
-		behind := state.FormatBytes(float64(a.GetLagBytes()), func(n float64) string { return fmt.Sprintf("%.0f", n) })
+		behind := units.FormatBytes(float64(a.GetLagBytes()), func(n float64) string { return fmt.Sprintf("%.0f", n) })
 		return failedIf(a.GetLagBytes() >= maxLagBytes, "%s behind", behind).withRemedy(remedy)
 	case m.MultiPrimary, m.Role == v1alpha1.Primary && m.ReportedRole != v1alpha1.Replica,
 		strings.HasSuffix(m.Pod.Labels["app.kubernetes.io/component"], "arbiter"):

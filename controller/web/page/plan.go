@@ -8,7 +8,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // plans renders a statement's plans, its index advice and its tables. They are those of now, whatever the period.
@@ -105,7 +105,7 @@ func (v view) indexAdvice(a *agentpb.IndexAdvice) g.Node {
 
 func (v view) plannedTables(all []*agentpb.PlannedTable) g.Node {
 	size := func(bytes int64) cell {
-		return cell{g.Text(state.FormatBytes(float64(bytes), number)), true, float64(bytes)}
+		return cell{g.Text(units.FormatBytes(float64(bytes), number)), true, float64(bytes)}
 	}
 	t := dataTable{columns: []string{"Table", "Indexes", "Statistics", "Rows", "Data", "Index data"}}
 	for _, x := range all {

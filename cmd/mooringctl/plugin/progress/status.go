@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/reports"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
@@ -140,7 +141,7 @@ func (r *Reporter) Workflow(w *v1alpha1.ChaosWorkflow) {
 	for _, s := range w.Status.Steps {
 		text := fmt.Sprintf("step %s %s", s.Name, strings.ToLower(string(s.State)))
 		if s.EndedAt != nil {
-			text += fmt.Sprintf(" after %s", screen.Duration(s.EndedAt.Sub(s.StartedAt.Time).Round(time.Second)))
+			text += fmt.Sprintf(" after %s", units.ExactDuration(s.EndedAt.Sub(s.StartedAt.Time).Round(time.Second)))
 		}
 		r.printMessage("step "+s.Name, text, s.Message)
 		for _, e := range s.Experiments {

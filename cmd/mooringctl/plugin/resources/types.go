@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
@@ -84,7 +85,7 @@ func Types() []Type {
 			Columns: []string{"NAMESPACE", "TEMPLATE", "FAULT", "DURATION", "HYPOTHESIS"},
 			Row: rowOf(func(_ *plugin.Client, x *v1alpha1.ChaosTemplate) []any {
 				k, _ := specflags.KindOf(x.Spec.Experiment.Fault) // an unknown fault is printed as a dash
-				return []any{cmp.Or(x.Namespace, "(built-in)"), x.Name, k.Name, screen.Duration(x.Spec.Experiment.Duration.Duration), x.Spec.Proves}
+				return []any{cmp.Or(x.Namespace, "(built-in)"), x.Name, k.Name, units.ExactDuration(x.Spec.Experiment.Duration.Duration), x.Spec.Proves}
 			}),
 		},
 		{

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/system"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
@@ -190,5 +191,5 @@ func memoryText(v float64) string {
 	if v == 0 {
 		return ""
 	}
-	return screen.Size(int64(v))
+	return units.Size(int64(v))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
@@ -28,7 +29,7 @@ type Explanation struct {
 func (s *Explanation) addf(format string, args ...any) {
 	for i, arg := range args {
 		if d, ok := arg.(time.Duration); ok {
-			args[i] = screen.Duration(d)
+			args[i] = units.ExactDuration(d)
 		}
 	}
 	s.Says = append(s.Says, screen.OneLine(fmt.Sprintf(format, args...)))
@@ -90,7 +91,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 func printExplanation(c *plugin.Client, s Explanation, indent string) {
 	fmt.Fprintf(c.Out, "%s%s\n", indent, s.Name)
 	if s.AtMost.Duration > 0 {
-		fmt.Fprintf(c.Out, "%s  Max duration: %s\n", indent, screen.Duration(s.AtMost.Duration))
+		fmt.Fprintf(c.Out, "%s  Max duration: %s\n", indent, units.ExactDuration(s.AtMost.Duration))
 	}
 	for _, line := range s.Says {
 		fmt.Fprintf(c.Out, "%s  %s\n", indent, line)

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/system"
@@ -128,7 +129,7 @@ func problems(f system.Metrics) []string {
 		all = append(all, "the agent has not finished its first scan of the node")
 	}
 	if v, ok := f.Value("mooring_snapshot_age_seconds"); ok && v > 10 {
-		all = append(all, fmt.Sprintf("the agent's main loop is stuck: its snapshot is %s old", screen.Duration(time.Duration(v)*time.Second)))
+		all = append(all, fmt.Sprintf("the agent's main loop is stuck: its snapshot is %s old", units.ExactDuration(time.Duration(v)*time.Second)))
 	}
 	if v, _ := f.Value("mooring_journal_damaged"); v > 0 {
 		all = append(all, "the journal was damaged and has been moved aside: faults from before the agent restarted may not have been rolled back")

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/reports"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
@@ -106,5 +107,5 @@ func elapsed(started, ended time.Time) string {
 	if started.IsZero() || ended.IsZero() {
 		return ""
 	}
-	return screen.Duration(ended.Sub(started).Round(time.Second))
+	return units.ExactDuration(ended.Sub(started).Round(time.Second))
 }
