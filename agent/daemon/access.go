@@ -30,8 +30,9 @@ var controllerMethods = map[string]bool{
 	agentpb.Agent_Sessions_FullMethodName:              true,
 	agentpb.Plans_QueryPlan_FullMethodName:             true,
 	agentpb.StoredRecords_SearchRecords_FullMethodName: true,
-	// This returns account names, with the same restriction.
+	// These return the names of accounts and databases, with the same restriction.
 	agentpb.Inspections_Inspect_FullMethodName: true,
+	agentpb.Agent_CheckLogin_FullMethodName:    true,
 	// These cover all namespaces. Records also identifies the client.
 	agentpb.Agent_Counters_FullMethodName: false,
 	agentpb.Agent_Explain_FullMethodName:  false,

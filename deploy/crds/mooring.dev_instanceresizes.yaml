@@ -48,7 +48,7 @@ spec:
       openAPIV3Schema:
         description: |-
           InstanceResize changes the CPU and memory of running instances without a restart. It resizes one instance at
-          a time, replicas before the primary, and runs once.
+          a time, replicas before the primary, and runs once. It can also change the NUMA placement of one instance.
         properties:
           apiVersion:
             description: |-
@@ -142,6 +142,29 @@ spec:
                   ignoreWindows lets the resize run outside the policy's change windows, for emergencies. It can also be set
                   while the resize waits.
                 type: boolean
+              numa:
+                description: numa pins one instance to a NUMA node, or unpins it.
+                  Set it instead of resources.
+                properties:
+                  force:
+                    description: force allows a migration that takes more than 10
+                      minutes. Such a pin is otherwise rejected.
+                    type: boolean
+                  node:
+                    description: node is the NUMA node. Defaults to the one that fits
+                      best.
+                    format: int32
+                    maximum: 1023
+                    minimum: 0
+                    type: integer
+                  unpin:
+                    description: unpin lets the instance use all NUMA nodes again.
+                    type: boolean
+                type: object
+                x-kubernetes-validations:
+                - message: unpin cannot be combined with node or force
+                  rule: '!(has(self.unpin) && self.unpin) || !has(self.node) && !(has(self.force)
+                    && self.force)'
               reapproved:
                 description: |-
                   reapproved repeats approvals that did not satisfy a policy's fourEyes. Append a pod from approved to approve
@@ -357,21 +380,22 @@ spec:
                 - message: must be from 1s to 24h
                   rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
             required:
-            - resources
             - target
             type: object
             x-kubernetes-validations:
             - message: the spec cannot be changed, except for abort, suspend and approved;
                 delete the resize and create another
-              rule: self.target == oldSelf.target && self.resources == oldSelf.resources
-                && has(self.cache) == has(oldSelf.cache) && (!has(self.cache) || self.cache
-                == oldSelf.cache) && has(self.soak) == has(oldSelf.soak) && (!has(self.soak)
-                || self.soak == oldSelf.soak) && has(self.approval) == has(oldSelf.approval)
-                && (!has(self.approval) || self.approval == oldSelf.approval) && (has(self.aboveRed)
-                && self.aboveRed) == (has(oldSelf.aboveRed) && oldSelf.aboveRed) &&
-                has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) ||
-                self.timeout == oldSelf.timeout) && (has(self.dryRun) && self.dryRun)
-                == (has(oldSelf.dryRun) && oldSelf.dryRun)
+              rule: self.target == oldSelf.target && has(self.resources) == has(oldSelf.resources)
+                && (!has(self.resources) || self.resources == oldSelf.resources) &&
+                has(self.numa) == has(oldSelf.numa) && (!has(self.numa) || self.numa
+                == oldSelf.numa) && has(self.cache) == has(oldSelf.cache) && (!has(self.cache)
+                || self.cache == oldSelf.cache) && has(self.soak) == has(oldSelf.soak)
+                && (!has(self.soak) || self.soak == oldSelf.soak) && has(self.approval)
+                == has(oldSelf.approval) && (!has(self.approval) || self.approval
+                == oldSelf.approval) && (has(self.aboveRed) && self.aboveRed) == (has(oldSelf.aboveRed)
+                && oldSelf.aboveRed) && has(self.timeout) == has(oldSelf.timeout)
+                && (!has(self.timeout) || self.timeout == oldSelf.timeout) && (has(self.dryRun)
+                && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)
             - message: 'an approval cannot be removed: set suspend to pause the resize'
               rule: '!has(oldSelf.approved) || (has(self.approved) && oldSelf.approved.all(p,
                 p in self.approved))'
@@ -387,7 +411,13 @@ spec:
               rule: has(self.acceptRisks) == has(oldSelf.acceptRisks) && (!has(self.acceptRisks)
                 || self.acceptRisks == oldSelf.acceptRisks)
             - message: 'cache: Follow requires resources.memory'
-              rule: '!has(self.cache) || self.cache != ''Follow'' || has(self.resources.memory)'
+              rule: '!has(self.cache) || self.cache != ''Follow'' || has(self.resources)
+                && has(self.resources.memory)'
+            - message: specify exactly one of resources and numa
+              rule: has(self.resources) != has(self.numa)
+            - message: numa requires exactly one pod in target.pods, and no soak
+              rule: '!has(self.numa) || has(self.target.pods) && size(self.target.pods)
+                == 1 && !has(self.soak)'
           status:
             description: status is the observed progress of the resize.
             properties:

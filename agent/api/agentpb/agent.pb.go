@@ -14056,7 +14056,7 @@ var File_agent_proto protoreflect.FileDescriptor
 
 const file_agent_proto_rawDesc = "" +
 	"\n" +
-	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\rindexes.proto\x1a\x10inspection.proto\"\xff\x06\n" +
+	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\rindexes.proto\x1a\x10inspection.proto\x1a\vlogin.proto\"\xff\x06\n" +
 	"\fApplyRequest\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12;\n" +
@@ -15409,7 +15409,7 @@ const file_agent_proto_rawDesc = "" +
 	"compressed\x12\x1a\n" +
 	"\btextless\x18\x03 \x01(\x04R\btextless\x12\x16\n" +
 	"\x06paused\x18\x04 \x01(\x04R\x06paused\x12\x16\n" +
-	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xa6\n" +
+	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xfc\n" +
 	"\n" +
 	"\x05Agent\x12E\n" +
 	"\x05Apply\x12\x1e.mooring.agent.v1.ApplyRequest\x1a\x1c.mooring.agent.v1.ApplyReply\x12H\n" +
@@ -15424,7 +15424,9 @@ const file_agent_proto_rawDesc = "" +
 	"\x06Advise\x12\x1f.mooring.agent.v1.AdviseRequest\x1a\x1d.mooring.agent.v1.AdviseReply\x12K\n" +
 	"\aHistory\x12 .mooring.agent.v1.HistoryRequest\x1a\x1e.mooring.agent.v1.HistoryReply\x12N\n" +
 	"\bDiagnose\x12!.mooring.agent.v1.DiagnoseRequest\x1a\x1f.mooring.agent.v1.DiagnoseReply\x12G\n" +
-	"\aRecords\x12 .mooring.agent.v1.RecordsRequest\x1a\x18.mooring.agent.v1.Record0\x01\x12E\n" +
+	"\aRecords\x12 .mooring.agent.v1.RecordsRequest\x1a\x18.mooring.agent.v1.Record0\x01\x12T\n" +
+	"\n" +
+	"CheckLogin\x12#.mooring.agent.v1.CheckLoginRequest\x1a!.mooring.agent.v1.CheckLoginReply\x12E\n" +
 	"\x05Reach\x12\x1e.mooring.agent.v1.ReachRequest\x1a\x1c.mooring.agent.v1.ReachReply\x12E\n" +
 	"\x05Where\x12\x1e.mooring.agent.v1.WhereRequest\x1a\x1c.mooring.agent.v1.WhereReply\x12K\n" +
 	"\aMetrics\x12 .mooring.agent.v1.MetricsRequest\x1a\x1e.mooring.agent.v1.MetricsReply\x12]\n" +
@@ -15620,8 +15622,10 @@ var file_agent_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),   // 170: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil), // 171: google.protobuf.Timestamp
 	(*InspectionPolicy)(nil),      // 172: mooring.agent.v1.InspectionPolicy
-	(*IndexWorkloadRequest)(nil),  // 173: mooring.agent.v1.IndexWorkloadRequest
-	(*IndexWorkloadReply)(nil),    // 174: mooring.agent.v1.IndexWorkloadReply
+	(*CheckLoginRequest)(nil),     // 173: mooring.agent.v1.CheckLoginRequest
+	(*IndexWorkloadRequest)(nil),  // 174: mooring.agent.v1.IndexWorkloadRequest
+	(*CheckLoginReply)(nil),       // 175: mooring.agent.v1.CheckLoginReply
+	(*IndexWorkloadReply)(nil),    // 176: mooring.agent.v1.IndexWorkloadReply
 }
 var file_agent_proto_depIdxs = []int32{
 	31,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -15962,31 +15966,33 @@ var file_agent_proto_depIdxs = []int32{
 	138, // 335: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
 	116, // 336: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
 	85,  // 337: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	136, // 338: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	150, // 339: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	4,   // 340: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
-	173, // 341: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
-	54,  // 342: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
-	18,  // 343: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	41,  // 344: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	41,  // 345: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	40,  // 346: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	96,  // 347: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	107, // 348: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	78,  // 349: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	125, // 350: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	129, // 351: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	132, // 352: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	144, // 353: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	117, // 354: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	86,  // 355: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	137, // 356: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	151, // 357: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	5,   // 358: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
-	174, // 359: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
-	55,  // 360: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
-	343, // [343:361] is the sub-list for method output_type
-	325, // [325:343] is the sub-list for method input_type
+	173, // 338: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
+	136, // 339: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	150, // 340: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	4,   // 341: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
+	174, // 342: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
+	54,  // 343: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
+	18,  // 344: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	41,  // 345: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	41,  // 346: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	40,  // 347: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	96,  // 348: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	107, // 349: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	78,  // 350: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	125, // 351: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	129, // 352: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	132, // 353: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	144, // 354: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	117, // 355: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	86,  // 356: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	175, // 357: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
+	137, // 358: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	151, // 359: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	5,   // 360: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
+	176, // 361: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
+	55,  // 362: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
+	344, // [344:363] is the sub-list for method output_type
+	325, // [325:344] is the sub-list for method input_type
 	325, // [325:325] is the sub-list for extension type_name
 	325, // [325:325] is the sub-list for extension extendee
 	0,   // [0:325] is the sub-list for field type_name
@@ -15999,6 +16005,7 @@ func file_agent_proto_init() {
 	}
 	file_indexes_proto_init()
 	file_inspection_proto_init()
+	file_login_proto_init()
 	file_agent_proto_msgTypes[0].OneofWrappers = []any{
 		(*ApplyRequest_Placement)(nil),
 		(*ApplyRequest_Size)(nil),

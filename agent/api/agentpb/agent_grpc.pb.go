@@ -41,6 +41,7 @@ const (
 	Agent_History_FullMethodName       = "/mooring.agent.v1.Agent/History"
 	Agent_Diagnose_FullMethodName      = "/mooring.agent.v1.Agent/Diagnose"
 	Agent_Records_FullMethodName       = "/mooring.agent.v1.Agent/Records"
+	Agent_CheckLogin_FullMethodName    = "/mooring.agent.v1.Agent/CheckLogin"
 	Agent_Reach_FullMethodName         = "/mooring.agent.v1.Agent/Reach"
 	Agent_Where_FullMethodName         = "/mooring.agent.v1.Agent/Where"
 	Agent_Metrics_FullMethodName       = "/mooring.agent.v1.Agent/Metrics"
@@ -86,6 +87,9 @@ type AgentClient interface {
 	// minutes can receive the records that it missed; see RecordsRequest.after. To lose no records, use the agent's
 	// --records flag.
 	Records(ctx context.Context, in *RecordsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Record], error)
+	// CheckLogin logs in with the account of an instance's active probe, and lists the grants that it lacks. It repeats
+	// a rejected login once.
+	CheckLogin(ctx context.Context, in *CheckLoginRequest, opts ...grpc.CallOption) (*CheckLoginReply, error)
 	// Reach connects to an instance on another node that appears to be down, and reports whether it responds. It does not
 	// log in.
 	Reach(ctx context.Context, in *ReachRequest, opts ...grpc.CallOption) (*ReachReply, error)
@@ -254,6 +258,16 @@ func (c *agentClient) Records(ctx context.Context, in *RecordsRequest, opts ...g
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Agent_RecordsClient = grpc.ServerStreamingClient[Record]
 
+func (c *agentClient) CheckLogin(ctx context.Context, in *CheckLoginRequest, opts ...grpc.CallOption) (*CheckLoginReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckLoginReply)
+	err := c.cc.Invoke(ctx, Agent_CheckLogin_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *agentClient) Reach(ctx context.Context, in *ReachRequest, opts ...grpc.CallOption) (*ReachReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReachReply)
@@ -333,6 +347,9 @@ type AgentServer interface {
 	// minutes can receive the records that it missed; see RecordsRequest.after. To lose no records, use the agent's
 	// --records flag.
 	Records(*RecordsRequest, grpc.ServerStreamingServer[Record]) error
+	// CheckLogin logs in with the account of an instance's active probe, and lists the grants that it lacks. It repeats
+	// a rejected login once.
+	CheckLogin(context.Context, *CheckLoginRequest) (*CheckLoginReply, error)
 	// Reach connects to an instance on another node that appears to be down, and reports whether it responds. It does not
 	// log in.
 	Reach(context.Context, *ReachRequest) (*ReachReply, error)
@@ -391,6 +408,9 @@ func (UnimplementedAgentServer) Diagnose(context.Context, *DiagnoseRequest) (*Di
 }
 func (UnimplementedAgentServer) Records(*RecordsRequest, grpc.ServerStreamingServer[Record]) error {
 	return status.Error(codes.Unimplemented, "method Records not implemented")
+}
+func (UnimplementedAgentServer) CheckLogin(context.Context, *CheckLoginRequest) (*CheckLoginReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckLogin not implemented")
 }
 func (UnimplementedAgentServer) Reach(context.Context, *ReachRequest) (*ReachReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Reach not implemented")
@@ -645,6 +665,24 @@ func _Agent_Records_Handler(srv interface{}, stream grpc.ServerStream) error {
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Agent_RecordsServer = grpc.ServerStreamingServer[Record]
 
+func _Agent_CheckLogin_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckLoginRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).CheckLogin(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_CheckLogin_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).CheckLogin(ctx, req.(*CheckLoginRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Agent_Reach_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReachRequest)
 	if err := dec(in); err != nil {
@@ -767,6 +805,10 @@ var Agent_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Diagnose",
 			Handler:    _Agent_Diagnose_Handler,
+		},
+		{
+			MethodName: "CheckLogin",
+			Handler:    _Agent_CheckLogin_Handler,
 		},
 		{
 			MethodName: "Reach",

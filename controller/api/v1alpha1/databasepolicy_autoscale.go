@@ -65,6 +65,7 @@ type Autoscale struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('30s') && duration(self) <= duration('168h')",message="must be from 30s to 168h"
+	// +kubebuilder:validation:Type=string
 	ShrinkAfter *crdtypes.Duration `json:"shrinkAfter,omitempty"`
 	// timeZone is the IANA time zone of the weekly schedule entries. Defaults to UTC.
 	// +optional

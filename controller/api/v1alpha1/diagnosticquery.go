@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QueryType is the command that a DiagnosticQuery serves.
 //
-// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Capacity;Fit;Loss
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Login;NUMA;Templates;Capacity;Fit;Loss
 type QueryType string
 
 // Types of queries.
@@ -23,6 +23,12 @@ const (
 	QueryPlan QueryType = "Plan"
 	// QueryAudit is QueryInspect with the checks of settings, accounts, schemas, workload, backups and placement.
 	QueryAudit QueryType = "Audit"
+	// QueryLogin has the grants that the account of a policy's active probe lacks.
+	QueryLogin QueryType = "Login"
+	// QueryNUMA has the NUMA nodes that instances run on. For one pod, it also has the cost of each migration.
+	QueryNUMA QueryType = "NUMA"
+	// QueryTemplates says which templates a policy's database can run.
+	QueryTemplates QueryType = "Templates"
 	// QueryRecords searches the stored records.
 	QueryRecords QueryType = "Records"
 	// QueryMetrics has metrics of agents or of the controller.
@@ -72,6 +78,16 @@ type DiagnosticQuerySpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Database string `json:"database,omitempty"`
+	// templates names the ChaosTemplates or built-in templates of a query of type Templates.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=253
+	Templates []string `json:"templates,omitempty"`
+	// node restricts the query to one node.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Node string `json:"node,omitempty"`
 	// digest restricts Period, Database and Records to one statement, and selects that of Plan.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64

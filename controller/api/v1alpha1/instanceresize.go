@@ -40,7 +40,7 @@ const (
 )
 
 // InstanceResize changes the CPU and memory of running instances without a restart. It resizes one instance at
-// a time, replicas before the primary, and runs once.
+// a time, replicas before the primary, and runs once. It can also change the NUMA placement of one instance.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -60,7 +60,7 @@ type InstanceResize struct {
 
 	// spec selects the instances and specifies their new size.
 	// +required
-	// +kubebuilder:validation:XValidation:rule="self.target == oldSelf.target && self.resources == oldSelf.resources && has(self.cache) == has(oldSelf.cache) && (!has(self.cache) || self.cache == oldSelf.cache) && has(self.soak) == has(oldSelf.soak) && (!has(self.soak) || self.soak == oldSelf.soak) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && (has(self.aboveRed) && self.aboveRed) == (has(oldSelf.aboveRed) && oldSelf.aboveRed) && has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) || self.timeout == oldSelf.timeout) && (has(self.dryRun) && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)",message="the spec cannot be changed, except for abort, suspend and approved; delete the resize and create another"
+	// +kubebuilder:validation:XValidation:rule="self.target == oldSelf.target && has(self.resources) == has(oldSelf.resources) && (!has(self.resources) || self.resources == oldSelf.resources) && has(self.numa) == has(oldSelf.numa) && (!has(self.numa) || self.numa == oldSelf.numa) && has(self.cache) == has(oldSelf.cache) && (!has(self.cache) || self.cache == oldSelf.cache) && has(self.soak) == has(oldSelf.soak) && (!has(self.soak) || self.soak == oldSelf.soak) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && (has(self.aboveRed) && self.aboveRed) == (has(oldSelf.aboveRed) && oldSelf.aboveRed) && has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) || self.timeout == oldSelf.timeout) && (has(self.dryRun) && self.dryRun) == (has(oldSelf.dryRun) && oldSelf.dryRun)",message="the spec cannot be changed, except for abort, suspend and approved; delete the resize and create another"
 	// +kubebuilder:validation:XValidation:rule="!has(oldSelf.approved) || (has(self.approved) && oldSelf.approved.all(p, p in self.approved))",message="an approval cannot be removed: set suspend to pause the resize"
 	// +kubebuilder:validation:XValidation:rule="!(has(oldSelf.abort) && oldSelf.abort) || (has(self.abort) && self.abort)",message="abort cannot be unset"
 	// +kubebuilder:validation:XValidation:rule="(has(self.ignoreOperator) && self.ignoreOperator) == (has(oldSelf.ignoreOperator) && oldSelf.ignoreOperator)",message="ignoreOperator cannot be changed; delete the resize and create another"
@@ -98,17 +98,22 @@ const (
 
 // InstanceResizeSpec selects instances and specifies their new size.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.cache) || self.cache != 'Follow' || has(self.resources.memory)",message="cache: Follow requires resources.memory"
+// +kubebuilder:validation:XValidation:rule="!has(self.cache) || self.cache != 'Follow' || has(self.resources) && has(self.resources.memory)",message="cache: Follow requires resources.memory"
+// +kubebuilder:validation:XValidation:rule="has(self.resources) != has(self.numa)",message="specify exactly one of resources and numa"
+// +kubebuilder:validation:XValidation:rule="!has(self.numa) || has(self.target.pods) && size(self.target.pods) == 1 && !has(self.soak)",message="numa requires exactly one pod in target.pods, and no soak"
 type InstanceResizeSpec struct {
 	// target selects the instances to resize.
 	// +required
 	Target ResizeTarget `json:"target"`
 	// resources is the new size. Requests that equal their limits change with them, so the pod keeps its QoS
 	// class.
-	// +required
+	// +optional
 	// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || type(self.cpu) == int || !self.cpu.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')",message="the exponent of cpu must be a whole number below 100"
 	// +kubebuilder:validation:XValidation:rule="!has(self.memory) || type(self.memory) == int || !self.memory.matches('[eE][+-]?([0-9]*[.]|[0-9]{3})')",message="the exponent of memory must be a whole number below 100"
-	Resources ResizeResources `json:"resources"`
+	Resources ResizeResources `json:"resources,omitzero"`
+	// numa pins one instance to a NUMA node, or unpins it. Set it instead of resources.
+	// +optional
+	NUMA *NUMAPin `json:"numa,omitempty"`
 	// cache specifies what happens to the server's own cache (the InnoDB buffer pool or Redis maxmemory) when the
 	// memory limit changes. Leave does not change it. Follow keeps it at the same proportion of the limit: it
 	// grows after the limit grows, and shrinks before the limit shrinks. Follow requires spec.probe in the policy,
@@ -175,6 +180,23 @@ type InstanceResizeSpec struct {
 	// dryRun runs all checks and plans the resize without changing anything.
 	// +optional
 	DryRun bool `json:"dryRun,omitempty"`
+}
+
+// NUMAPin changes the NUMA placement of a running instance.
+//
+// +kubebuilder:validation:XValidation:rule="!(has(self.unpin) && self.unpin) || !has(self.node) && !(has(self.force) && self.force)",message="unpin cannot be combined with node or force"
+type NUMAPin struct {
+	// node is the NUMA node. Defaults to the one that fits best.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=1023
+	Node *int32 `json:"node,omitempty"`
+	// unpin lets the instance use all NUMA nodes again.
+	// +optional
+	Unpin bool `json:"unpin,omitempty"`
+	// force allows a migration that takes more than 10 minutes. Such a pin is otherwise rejected.
+	// +optional
+	Force bool `json:"force,omitempty"`
 }
 
 // ResizeTarget selects instances of one policy.

@@ -287,6 +287,7 @@ patches:
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/x-kubernetes-validations}
 - target: {kind: CustomResourceDefinition, name: instanceresizes.mooring.dev}
   patch: |-
+    - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/numa/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/resources/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/soak/properties/duration/x-kubernetes-validations}
     - {op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/soak/properties/limits/items/properties/for/x-kubernetes-validations}

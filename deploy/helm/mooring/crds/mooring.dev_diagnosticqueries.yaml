@@ -131,6 +131,10 @@ spec:
                 required:
                 - prefixes
                 type: object
+              node:
+                description: node restricts the query to one node.
+                maxLength: 253
+                type: string
               pod:
                 description: pod restricts the query to one pod.
                 maxLength: 253
@@ -235,6 +239,15 @@ spec:
                 description: refresh makes Audit read the servers again. Otherwise
                   their results can be a day old.
                 type: boolean
+              templates:
+                description: templates names the ChaosTemplates or built-in templates
+                  of a query of type Templates.
+                items:
+                  maxLength: 253
+                  type: string
+                maxItems: 128
+                type: array
+                x-kubernetes-list-type: atomic
               type:
                 description: type selects the data.
                 enum:
@@ -250,6 +263,9 @@ spec:
                 - Plan
                 - Records
                 - Metrics
+                - Login
+                - NUMA
+                - Templates
                 - Capacity
                 - Fit
                 - Loss
