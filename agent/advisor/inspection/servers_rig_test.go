@@ -22,6 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
@@ -97,7 +98,7 @@ type recorded struct {
 	s *server
 }
 
-func (r recorded) Ask(words ...string) ([][]string, error) {
+func (r recorded) Ask(words ...string) (reply.Rows, error) {
 	rows, err := r.Session.Ask(words...)
 	r.s.readMu.Lock()
 	defer r.s.readMu.Unlock()

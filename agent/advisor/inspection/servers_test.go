@@ -363,7 +363,7 @@ func (s *server) flushStatistics(t *testing.T) {
 	}
 	require.Eventually(t, func() bool {
 		rows, err := s.admin.Ask("SELECT 1 FROM mysql.stats_meta WHERE modify_count > 20000")
-		return err == nil && len(rows) > 0
+		return err == nil && rows.Len() > 0
 	}, 5*time.Minute, time.Second)
 }
 

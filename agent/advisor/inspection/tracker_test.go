@@ -20,6 +20,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/system/panics"
 )
 
@@ -52,18 +53,18 @@ func (f *fakeRedis) dial(context.Context, *state.Instance, string) (activeprobe.
 
 func (f *fakeRedis) Close() error { return nil }
 
-func (f *fakeRedis) Ask(words ...string) ([][]string, error) {
+func (f *fakeRedis) Ask(words ...string) (reply.Rows, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch command := strings.Join(words, " "); {
 	case words[0] == "INFO":
-		return [][]string{{"#\r\nredis_version:7.0.1\r\nconnected_clients:1\r\n"}}, nil
+		return reply.Of([]string{"#\r\nredis_version:7.0.1\r\nconnected_clients:1\r\n"}), nil
 	case words[0] == "CONFIG":
-		return [][]string{{"save", "", "appendonly", f.appendonly}}, nil
+		return reply.Of([]string{"save", "", "appendonly", f.appendonly}), nil
 	case command == "ACL USERS":
-		return [][]string{f.users}, nil
+		return reply.Of(f.users), nil
 	}
-	return [][]string{{""}}, nil
+	return reply.Of([]string{""}), nil
 }
 
 func texts(reply *agentpb.InspectReply) (all []string) {
@@ -241,7 +242,7 @@ func TestAnInspectionLeavesTheLastConnectionToClients(t *testing.T) {
 // brokenParser stands for a reply on which a parser fails.
 type brokenParser struct{ activeprobe.Conn }
 
-func (brokenParser) Ask(...string) ([][]string, error) { panic("a bug") }
+func (brokenParser) Ask(...string) (reply.Rows, error) { panic("a bug") }
 
 func TestAFailingParserCostsOneReadingAndIsCounted(t *testing.T) {
 	before := panics.Count()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/budget"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // Kind says when another attempt can succeed.
@@ -75,6 +76,8 @@ func failureOf(err error) *Failure {
 		return f
 	}
 	switch f := serverFailure(err); {
+	case errors.Is(err, reply.ErrMalformed):
+		return errMalformed
 	case isDeclined(err):
 		return &Failure{Reason: err.Error(), Kind: Unreachable}
 	case f.Detail == activeprobe.ErrReplyTooLarge.Detail:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // mongodb looks for a running operation of the digest. It sends no command of a client.
@@ -43,7 +44,7 @@ func (m mongodb) plan(s Statement) (*draft, error) {
 		return nil, err
 	}
 	for range mongoLooks {
-		rows, err := m.Ask(mongoOperations, "cursor/firstBatch/0/lines")
+		operations, err := reply.QueryRow[string](m, mongoOperations, "cursor/firstBatch/0/lines")
 		if err != nil && failureOf(err) == errDenied {
 			return nil, &Failure{Reason: "grant the role clusterMonitor to the probe's account"}
 		}
@@ -51,7 +52,7 @@ func (m mongodb) plan(s Statement) (*draft, error) {
 			return nil, err
 		}
 		var found *draft
-		for line := range strings.Lines(rows[0][0]) {
+		for line := range strings.Lines(operations) {
 			d := mongoDraft(s, strings.Split(strings.TrimSuffix(line, "\n"), "\t"))
 			if found != nil && d != nil && fingerprint(found.root) != fingerprint(d.root) {
 				return nil, &Failure{"similar operations are running with different plans", Passing}

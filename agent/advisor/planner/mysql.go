@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
@@ -70,12 +70,19 @@ var errSuperuser = &Failure{Reason: "the probe's account has SUPER, and Mooring 
 func quoteMySQL(parts ...string) string { return sqlshape.Quote(sqltext.MySQL, parts...) }
 
 func (m *mysql) restrict() error {
-	rows, err := m.Ask(mysqlFeatures)
+	type featuresRow struct {
+		Version   string
+		Superuser bool
+		Executes  bool
+	}
+	features, err := reply.QueryRow[featuresRow](m, mysqlFeatures)
 	if err != nil {
 		return err
 	}
-	m.maria = strings.Contains(rows[0][0], "MariaDB")
-	m.superuser, m.executes = rows[0][1] != "0", rows[0][2] != "0"
+	m.maria = strings.Contains(features.Version, "MariaDB")
+	m.superuser = features.Superuser
+	m.executes = features.Executes
+
 	if _, err = m.Ask(mysqlRestrict); err != nil {
 		return err
 	}
@@ -89,9 +96,9 @@ func (m *mysql) applySettings() (applied []string, _ error) {
 	for _, setting := range mysqlSettings {
 		names = append(names, setting[0])
 	}
-	rows, err := m.Ask(fmt.Sprintf(mysqlVariables, strings.Join(names, "', '")))
+	known, err := reply.Query[string](m, fmt.Sprintf(mysqlVariables, strings.Join(names, "', '")))
 	for _, setting := range mysqlSettings {
-		if err == nil && slices.ContainsFunc(rows, func(row []string) bool { return row[0] == setting[0] }) {
+		if err == nil && slices.Contains(known, setting[0]) {
 			_, err = m.Ask("/* mooring */ SET SESSION " + setting[0] + " = " + setting[1])
 			applied = append(applied, setting[0])
 		}
@@ -125,19 +132,23 @@ func (m *mysql) plan(s Statement) (*draft, error) {
 	return d, nil
 }
 
-func (m *mysql) texts(pattern string) ([][]string, error) {
+func (m *mysql) texts(pattern string) ([]serverText, error) {
 	if err := m.connect("", m.restrict); err != nil {
 		return nil, err
 	}
-	all, err := m.Ask(mysqlRunning, pattern)
-	for _, query := range []string{mysqlCountedTexts, mysqlPreparedTexts} {
-		if err == nil && !m.maria {
-			var rows [][]string
-			rows, _, err = m.optional(query, pattern)
-			all = append(all, rows...)
-		}
+	all, err := reply.Query[serverText](m, mysqlRunning, pattern)
+	if err != nil || m.maria {
+		return all, err
 	}
-	return all, err
+
+	for _, query := range []string{mysqlCountedTexts, mysqlPreparedTexts} {
+		rows, err := reply.Query[serverText](m, query, pattern)
+		if err != nil && !serverFailure(err).Answered { // the account may lack these views
+			return nil, err
+		}
+		all = append(all, rows...)
+	}
+	return all, nil
 }
 
 // newDraft finds the statement's database by its tables if it is unknown.
@@ -165,7 +176,7 @@ func (m *mysql) enter(d *draft) error {
 		if err != nil {
 			return err
 		}
-		if len(rows) > 0 {
+		if rows.Len() > 0 {
 			return errCalls
 		}
 	}
@@ -186,7 +197,7 @@ func (m *mysql) checkViews(d *draft) error {
 	}
 	names := slices.Compact(slices.Sorted(slices.Values(d.statement.Query.Names())))
 	rows, err := m.Ask(append([]string{fmt.Sprintf(mysqlViews, strings.Repeat(", ?", len(names)))}, names...)...)
-	if len(rows) > 0 {
+	if rows.Len() > 0 {
 		return errCalls
 	}
 	return err
@@ -219,12 +230,12 @@ func (m *mysql) estimate(d *draft) (root *node, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		rows, err := m.Ask(mysqlExplain + query.String())
+		plan, err := reply.QueryRow[string](m, mysqlExplain+query.String())
 		if err != nil {
 			return nil, err
 		}
 
-		root, err = d.fromMySQL(rows[0][0])
+		root, err = d.fromMySQL(plan)
 		if err != nil || !foundNoRow(root) {
 			return root, err
 		}
@@ -242,27 +253,44 @@ func foundNoRow(root *node) bool {
 	return false
 }
 
+// runningCall is a row of mysqlRunning.
+type runningCall struct {
+	Text       string
+	Database   string
+	Connection uint64
+}
+
+func (c runningCall) text() string { return c.Text }
+
 // running returns the plan of a call that is in progress, or nil.
 func (m *mysql) running(d *draft, s Statement) *node {
-	rows, _ := m.Ask(mysqlRunning, searchPattern(s))
-	calls := s.matching(sqltext.MySQL, rows)
+	before, err := reply.Query[runningCall](m, mysqlRunning, searchPattern(s))
+	if err != nil {
+		return nil
+	}
+	calls := matching(&s, sqltext.MySQL, before)
 	if len(calls) == 0 {
 		return nil
 	}
-	row := calls[0]
-	id, _ := strconv.ParseUint(row[2], 10, 64)
+	call := calls[0]
+
 	explain := mysqlExplain + "FOR CONNECTION %d"
 	if m.maria {
 		explain = "SHOW /* mooring */ EXPLAIN FORMAT=JSON FOR %d"
 	}
-	plan, _ := m.Ask(fmt.Sprintf(explain, id))
-	// The connection may have gone on to another statement.
-	after, _ := m.Ask(mysqlRunning, searchPattern(s))
-	if len(plan) == 0 || !slices.ContainsFunc(after, func(other []string) bool { return slices.Equal(other, row) }) {
+	plan, err := reply.QueryRow[string](m, fmt.Sprintf(explain, call.Connection))
+	if err != nil {
 		return nil
 	}
-	d.database = cmp.Or(row[1], d.database)
-	root, _ := d.fromMySQL(plan[0][0])
+
+	// The connection may have gone on to another statement.
+	after, err := reply.Query[runningCall](m, mysqlRunning, searchPattern(s))
+	if err != nil || !slices.Contains(after, call) {
+		return nil
+	}
+
+	d.database = cmp.Or(call.Database, d.database)
+	root, _ := d.fromMySQL(plan)
 	return root
 }
 

@@ -195,9 +195,17 @@ func (r *Result) advise(d *draft, b Budget) {
 	}
 }
 
+// serverText is a statement in one of the server's views.
+type serverText struct {
+	Text     string
+	Database string
+}
+
+func (t serverText) text() string { return t.Text }
+
 // parse reads the best text that the agent has of a statement. If it has only a shortened one, it takes that of the
 // server, which fromServer returns with its database.
-func (s *Statement) parse(d sqltext.Dialect, fromServer func(pattern string) ([][]string, error)) (*sqlshape.Statement, error) {
+func (s *Statement) parse(d sqltext.Dialect, fromServer func(pattern string) ([]serverText, error)) (*sqlshape.Statement, error) {
 	parsed, err := sqlshape.Parse(d, cmp.Or(s.Sample, strings.TrimSuffix(s.Normalized, sqltext.Omission)))
 	if err != nil && !errors.Is(err, sqlshape.ErrUnreadable) {
 		return nil, &Failure{Reason: err.Error(), Kind: Permanent}
@@ -209,9 +217,10 @@ func (s *Statement) parse(d sqltext.Dialect, fromServer func(pattern string) ([]
 	if err != nil {
 		return nil, err
 	}
-	for _, row := range s.matching(d, rows) {
-		if parsed, err := sqlshape.Parse(d, row[0]); err == nil {
-			s.Sample, s.Database = row[0], cmp.Or(s.Database, row[1])
+	for _, row := range matching(s, d, rows) {
+		if parsed, err := sqlshape.Parse(d, row.Text); err == nil {
+			s.Sample = row.Text
+			s.Database = cmp.Or(s.Database, row.Database)
 			return parsed, nil
 		}
 	}
@@ -227,12 +236,12 @@ func (s *Statement) isComplete(parsed *sqlshape.Statement) bool {
 	return !slices.ContainsFunc(lost, func(part string) bool { return strings.Contains(s.Normalized, part) })
 }
 
-// matching returns the rows whose first column has this statement, or none if its shortened text fits several.
-func (s *Statement) matching(d sqltext.Dialect, rows [][]string) (found [][]string) {
+// matching returns the rows that have this statement, or none if its shortened text fits several.
+func matching[Row interface{ text() string }](s *Statement, d sqltext.Dialect, rows []Row) (found []Row) {
 	const unlimited = 1 << 20
 	ours, matched := sqltext.Skeleton(s.Normalized), ""
 	for _, row := range rows {
-		normalized := sqltext.AppendNormalized(nil, d|sqltext.Complete, []byte(row[0]), unlimited)
+		normalized := sqltext.AppendNormalized(nil, d|sqltext.Complete, []byte(row.text()), unlimited)
 		folded, _ := sqltext.FoldTables(normalized)
 		for _, text := range slices.Compact([]string{string(normalized), folded}) {
 			theirs := sqltext.Skeleton(text)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // planCase is a statement with regular expressions for what users must see.
@@ -140,7 +141,7 @@ func (s *server) requireUnchanged(t *testing.T) {
 	if s.admin != nil {
 		rows, err := s.admin.Ask("SELECT (SELECT count(*) FROM calls), count(*) FROM orders WHERE note <> 'hush'")
 		require.NoError(t, err)
-		require.Equal(t, [][]string{{"0", "50000"}}, rows)
+		require.Equal(t, reply.Of([]string{"0", "50000"}), rows)
 	}
 }
 
@@ -347,9 +348,9 @@ func checkMySQL(t *testing.T, s *server) {
 
 func (s *server) rowsScanned(t *testing.T) (n int) {
 	if s.admin != nil {
-		rows, err := s.admin.Ask("SHOW GLOBAL STATUS LIKE 'Handler_read_rnd_next'")
+		status, err := reply.QueryRow[[]string](s.admin, "SHOW GLOBAL STATUS LIKE 'Handler_read_rnd_next'")
 		require.NoError(t, err)
-		n, err = strconv.Atoi(rows[0][1])
+		n, err = strconv.Atoi(status[1])
 		require.NoError(t, err)
 	}
 	return n

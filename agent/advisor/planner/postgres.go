@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/database/budget"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
@@ -65,19 +66,25 @@ func (p *postgres) use(database string) error {
 		if _, err := p.Ask(postgresRestrict); err != nil {
 			return err
 		}
-		rows, err := p.Ask(postgresFeatures)
+
+		type featuresRow struct {
+			Database   string
+			SearchPath string
+			HypoPG     bool
+			Helper     bool
+			MaxLocks   int64
+			UsedLocks  int64
+		}
+		features, err := reply.QueryRow[featuresRow](p, postgresFeatures)
 		if err != nil {
 			return err
 		}
-		if len(rows) != 1 || len(rows[0]) != 6 {
-			return errMalformed
-		}
-		row := rows[0]
-		p.name, p.defaultPath = row[0], row[1]
-		p.hypoPG, p.helper = row[2] == "t", row[3] == "t"
-		size, _ := strconv.ParseInt(row[4], 10, 32) // 0 allows no lock
-		used, _ := strconv.ParseInt(row[5], 10, 32)
-		p.locks = budget.Locks(size, used)
+
+		p.name = features.Database
+		p.defaultPath = features.SearchPath
+		p.hypoPG = features.HypoPG
+		p.helper = features.Helper
+		p.locks = budget.Locks(features.MaxLocks, features.UsedLocks)
 		return nil
 	})
 }
@@ -125,11 +132,11 @@ func (p *postgres) plan(s Statement) (*draft, error) {
 	return d, nil
 }
 
-func (p *postgres) texts(pattern string) ([][]string, error) {
+func (p *postgres) texts(pattern string) ([]serverText, error) {
 	if err := p.use(""); err != nil {
 		return nil, err
 	}
-	return p.Ask(postgresRecentTexts, pattern)
+	return reply.Query[serverText](p, postgresRecentTexts, pattern)
 }
 
 // locate connects to the statement's database, and finds its tables there. If the database is unknown, it takes the
@@ -150,9 +157,9 @@ func (p *postgres) locate(database string, s *sqlshape.Statement) (found []catal
 	if search(database) != nil || len(found) > 0 || database != "" || len(names) == 0 {
 		return found, err
 	}
-	others, err := p.Ask(postgresBusyDatabases)
-	for _, row := range others {
-		if search(row[0]) == nil && len(found) > 0 {
+	others, err := reply.Query[string](p, postgresBusyDatabases)
+	for _, other := range others {
+		if search(other) == nil && len(found) > 0 {
 			break
 		}
 	}
@@ -162,10 +169,10 @@ func (p *postgres) locate(database string, s *sqlshape.Statement) (found []catal
 // searchPath returns the schemas that are configured for a user. If they lack a table, the session must have changed its
 // path, so the likeliest schema is added.
 func (p *postgres) searchPath(user string, found []catalog.Name, d *draft) (path []string, _ error) {
-	rows, err := p.Ask(postgresUserPath, user)
+	rows, err := reply.Query[string](p, postgresUserPath, user)
 	setting := p.defaultPath
 	if len(rows) > 0 {
-		setting = rows[0][0]
+		setting = rows[0]
 	}
 	tokens, _ := sqlshape.Tokenize(sqltext.PostgreSQL, strings.ReplaceAll(setting, `"$user"`, quotePostgres(cmp.Or(user, "public"))))
 	path = append([]string{"pg_catalog"}, tokens.Columns()...)
@@ -246,17 +253,17 @@ func (p *postgres) explain(query postgresQuery, path []string, relations int64, 
 		statements = append(statements, "CREATE INDEX ON "+indexadvice.Postgres.Definition(x))
 	}
 	ddl, _ := json.Marshal(statements) // strings always encode
-	rows, err := p.Ask(postgresHelper, query.text, strings.Join(quoted, ", "), string(ddl), strconv.FormatInt(relations, 10))
+	result, err := reply.QueryRow[string](p, postgresHelper, query.text, strings.Join(quoted, ", "), string(ddl), strconv.FormatInt(relations, 10))
 	if err != nil {
 		return plan, err
 	}
 
 	var objection postgresObjection
-	if json.Unmarshal([]byte(rows[0][0]), &objection) == nil {
+	if json.Unmarshal([]byte(result), &objection) == nil {
 		return plan, objection.failure(relations, relations == p.locks)
 	}
 	var plans []struct{ Plan postgresNode }
-	if json.Unmarshal([]byte(rows[0][0]), &plans) != nil || len(plans) == 0 {
+	if json.Unmarshal([]byte(result), &plans) != nil || len(plans) == 0 {
 		return plan, errMalformed
 	}
 	return plans[0].Plan, nil

@@ -18,6 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/budget"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
@@ -184,12 +185,12 @@ type conn struct {
 	live     *activeprobe.Session
 }
 
-func (c *conn) Ask(words ...string) ([][]string, error) {
+func (c *conn) Ask(words ...string) (reply.Rows, error) {
 	name, x := c.t.Name(), exchange{Database: c.database, Words: words}
 	if c.live != nil {
 		var err error
 
-		x.Rows, err = c.live.Ask(words...)
+		x.Rows, err = reply.Query[[]string](c.live, words...)
 		if err != nil {
 			x.Failure = serverFailure(err)
 			c.t.Logf("%v: %s", err, strings.Join(words, " | "))
@@ -202,9 +203,9 @@ func (c *conn) Ask(words ...string) ([][]string, error) {
 		require.Equal(c.t, append(x.Words, x.Database), append(words, c.database), "record again after changing a query")
 	}
 	if x.Failure != nil {
-		return nil, x.Failure
+		return reply.Rows{}, x.Failure
 	}
-	return x.Rows, nil
+	return reply.Of(x.Rows...), nil
 }
 
 func (c *conn) Close() error {

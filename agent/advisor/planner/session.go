@@ -3,6 +3,7 @@ package planner
 import (
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // session is the one connection of a Planner.
@@ -34,26 +35,16 @@ func (s *session) connect(database string, restrict func() error) error {
 	return err
 }
 
-// Ask implements catalog.Querier. It closes a connection that is out of step with its server.
-func (s *session) Ask(words ...string) ([][]string, error) {
+// Ask implements reply.Querier. It closes a connection that is out of step with its server.
+func (s *session) Ask(words ...string) (reply.Rows, error) {
 	if s.conn == nil {
-		return nil, &activeprobe.Failure{Reason: activeprobe.ReasonGone, Detail: "the connection ended"}
+		return reply.Rows{}, &activeprobe.Failure{Reason: activeprobe.ReasonGone, Detail: "the connection ended"}
 	}
 	rows, err := s.conn.Ask(words...)
 	if err != nil && !serverFailure(err).Answered {
 		s.close()
 	}
 	return rows, err
-}
-
-// optional is like Ask, but returns no error if the server rejects the statement.
-func (s *session) optional(words ...string) (rows [][]string, ok bool, err error) {
-	rows, err = s.Ask(words...)
-	if err != nil && serverFailure(err).Answered {
-		return nil, false, nil
-	}
-
-	return rows, err == nil, err
 }
 
 // table returns nil for a name that is not that of a table.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
@@ -42,13 +43,13 @@ func (t *tidb) restrict() error {
 	return err
 }
 
-func (t *tidb) texts(pattern string) ([][]string, error) {
+func (t *tidb) texts(pattern string) ([]serverText, error) {
 	if err := t.connect("", t.restrict); err != nil {
 		return nil, err
 	}
-	rows, err := t.Ask(tidbTexts, pattern)
-	for _, row := range rows {
-		row[0] = tidbLists.Replace(row[0])
+	rows, err := reply.Query[serverText](t, tidbTexts, pattern)
+	for i, row := range rows {
+		rows[i].Text = tidbLists.Replace(row.Text)
 	}
 	return rows, err
 }
@@ -100,21 +101,31 @@ func (t *tidb) plan(s Statement) (*draft, error) {
 	return d, nil
 }
 
+// summaryEntry is a row of tidbSummary.
+type summaryEntry struct {
+	Text       string
+	Database   string
+	Digest     string
+	PlanDigest string
+}
+
+func (e summaryEntry) text() string { return e.Text }
+
 // executed returns the latest plan of a statement in the summary, if there is one.
 func (t *tidb) executed(s Statement) (rows []tidbRow, database string, _ error) {
-	summary, err := t.Ask(tidbSummary, searchPattern(s))
-	found := s.matching(sqltext.MySQL, summary)
+	summary, err := reply.Query[summaryEntry](t, tidbSummary, searchPattern(s))
+	found := matching(&s, sqltext.MySQL, summary)
 	if len(found) == 0 {
 		return nil, "", err
 	}
-	row := found[max(0, slices.IndexFunc(found, func(row []string) bool { return row[1] == s.Database }))]
-	plan, err := t.Ask(tidbPlan, row[2], row[3], row[1])
+	row := found[max(0, slices.IndexFunc(found, func(e summaryEntry) bool { return e.Database == s.Database }))]
+	plan, err := reply.Query[string](t, tidbPlan, row.Digest, row.PlanDigest, row.Database)
 	if len(plan) == 0 {
 		return nil, "", err
 	}
 	// The first line names the columns. Each line starts with a tab.
 	var names []string
-	for line := range strings.Lines(plan[0][0]) {
+	for line := range strings.Lines(plan[0]) {
 		fields := strings.Split(line, "\t")
 		if names == nil {
 			for _, name := range fields {
@@ -125,7 +136,7 @@ func (t *tidb) executed(s Statement) (rows []tidbRow, database string, _ error) 
 			rows = append(rows, tidbRow{id: field("id"), rows: field("estRows"), read: field("actRows"), info: field("operator info")})
 		}
 	}
-	return rows, row[1], nil
+	return rows, row.Database, nil
 }
 
 // explainer returns a function that plans the statement with hypothetical indexes. That needs SELECT on its tables.
@@ -148,16 +159,28 @@ func (t *tidb) explainer(d *draft) func([]indexadvice.Index) ([]tidbRow, string,
 		if !ok {
 			return nil, "", errNoHypothesis
 		}
-		rows, err := t.Ask(tidbExplain + hinted.String())
+
+		type operatorRow struct {
+			ID     string
+			Rows   string
+			Cost   string
+			Task   string
+			Object string
+			Info   string
+		}
+		rows, err := reply.Query[operatorRow](t, tidbExplain+hinted.String())
+		if err == nil && len(rows) == 0 {
+			return nil, "", errMalformed
+		}
 		if err == nil && len(indexes) > 0 {
 			err = t.checkHints()
 		}
 		for _, row := range rows {
-			info := strings.TrimPrefix(row[4]+", "+row[5], ", ")
+			info := strings.TrimPrefix(row.Object+", "+row.Info, ", ")
 			if err == nil && lacksStatistics(info, indexes) {
 				err = errNoStatistics
 			}
-			plan = append(plan, tidbRow{id: row[0], rows: row[1], cost: row[2], info: info})
+			plan = append(plan, tidbRow{id: row.ID, rows: row.Rows, cost: row.Cost, info: info})
 		}
 		return plan, bound.basis, err
 	}
@@ -178,11 +201,11 @@ func (t *tidb) bindConstants(d *draft) (sqlshape.Tokens, error) {
 			continue
 		}
 		if constants[token.Text] == "" {
-			rows, err := t.Ask(fmt.Sprintf(tidbStandIn, token.Text))
+			value, err := reply.QueryRow[string](t, fmt.Sprintf(tidbStandIn, token.Text))
 			if err != nil {
 				return sqlshape.Tokens{}, err
 			}
-			constants[token.Text] = "'" + unescaped.Replace(strings.ToValidUTF8(rows[0][0], "")) + "'"
+			constants[token.Text] = "'" + unescaped.Replace(strings.ToValidUTF8(value, "")) + "'"
 		}
 		query.List[i].Text = constants[token.Text]
 	}
@@ -213,8 +236,13 @@ func hypotheticalName(i int) string { return fmt.Sprint("mooring_", i) }
 
 // checkHints returns an error if the server has ignored a hint of the last statement.
 func (t *tidb) checkHints() error {
-	warnings, err := t.Ask("SHOW /* mooring */ WARNINGS")
-	if slices.ContainsFunc(warnings, func(row []string) bool { return strings.Contains(strings.ToUpper(row[2]), "HYPO_INDEX") }) {
+	type warning struct {
+		Level   string
+		Code    string
+		Message string
+	}
+	warnings, err := reply.Query[warning](t, "SHOW /* mooring */ WARNINGS")
+	if slices.ContainsFunc(warnings, func(w warning) bool { return strings.Contains(strings.ToUpper(w.Message), "HYPO_INDEX") }) {
 		return errNoHypothesis
 	}
 	return err

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/database/budget"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // Charged logs in if a budget admits that. The budget then admits each request, and is charged with it.
@@ -27,9 +28,9 @@ type charged struct {
 	release func()
 }
 
-func (c charged) Ask(words ...string) ([][]string, error) {
+func (c charged) Ask(words ...string) (reply.Rows, error) {
 	if err := c.budget.Continue(); err != nil {
-		return nil, err
+		return reply.Rows{}, err
 	}
 	start := time.Now()
 	rows, err := c.conn.Ask(words...)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/budget"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // This file opens further connections to a server, with the account of its active probe.
@@ -28,7 +29,7 @@ type Logins interface {
 
 // Conn is a session with a server. Its errors are of type *active.Failure or *budget.Declined.
 type Conn interface {
-	Ask(words ...string) ([][]string, error)
+	reply.Querier
 	Close() error
 }
 
@@ -85,9 +86,9 @@ type conn struct {
 	stop    func() bool
 }
 
-func (c conn) Ask(words ...string) ([][]string, error) {
+func (c conn) Ask(words ...string) (reply.Rows, error) {
 	if err := c.session.Within(requestTimeout); err != nil {
-		return nil, err
+		return reply.Rows{}, err
 	}
 	return c.session.Ask(words...)
 }

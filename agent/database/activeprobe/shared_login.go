@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // MaxLoan is the maximum number of bytes that Send writes. It fits in a pipe's buffer, so Send does not
@@ -224,23 +226,23 @@ func open(ctx context.Context, dial Dial, t Target, begin func(*limitedConn) (qu
 	return &Session{conn, s}, nil
 }
 
-// Ask runs one statement or command and returns the result rows as strings. It blocks until the server
+// Ask runs one statement or command and returns the result rows. It blocks until the server
 // responds. Errors are of type *Failure.
 //
 // For SQL, words are the statement and its parameters. For Redis, they are the command and its
 // arguments. For MongoDB, the first word is a command for the admin database in extended JSON. The other
 // words are paths of reply fields, such as "wiredTiger/cache/bytes read into cache", or "" for the whole
 // reply in JSON. A last field "$db" in the command selects another database.
-func (s *Session) Ask(words ...string) ([][]string, error) {
+func (s *Session) Ask(words ...string) (reply.Rows, error) {
 	s.conn.allow(maxReply)
 	rows, err := s.execute(words...)
 	if err != nil && s.conn.left.Load() <= 0 { // a driver can hide the cause
-		return nil, ErrReplyTooLarge
+		return reply.Rows{}, ErrReplyTooLarge
 	}
 	if err != nil {
-		return nil, asFailure(err)
+		return reply.Rows{}, asFailure(err)
 	}
-	return rows, nil
+	return reply.Of(rows...), nil
 }
 
 // Within sets one deadline, counted from now, for all subsequent requests.

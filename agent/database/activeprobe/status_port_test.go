@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // commandLine returns a proc file system in which this process was started with some arguments.
@@ -76,7 +78,7 @@ func TestStatusPortIgnoresRedirectsAndBoundsReads(t *testing.T) {
 	for _, c := range [][]string{{"POST", "/echo", "{}", "200", "{}\n"}, {"POST", "/moved", "{}", "307", ""}, {"GET", "/metrics", "wanted", "200", "wanted 2\n"}} {
 		rows, err := s.Ask(c[:3]...)
 		require.NoError(t, err, c)
-		require.Equal(t, [][]string{c[3:]}, rows)
+		require.Equal(t, reply.Of(c[3:]), rows)
 	}
 	require.NoError(t, s.Close())
 

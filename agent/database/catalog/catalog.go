@@ -12,11 +12,6 @@ import (
 	"time"
 )
 
-// Querier runs a statement with its parameters, as active.Session does.
-type Querier interface {
-	Ask(words ...string) ([][]string, error)
-}
-
 // Reader reads the catalog of one server or, for PostgreSQL, of one database.
 type Reader interface {
 	// Find returns the tables and views that have one of the names, in any schema.

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // MySQL reads the catalog of MySQL and MariaDB. It sees the tables on which the account has any privilege.
-type MySQL struct{ Querier }
+type MySQL struct{ reply.Querier }
 
 // MariaDB opens every table unless a query compares the schema and the name with one constant each.
 const (
@@ -36,8 +38,7 @@ func (m MySQL) Find(names []string) ([]Name, error) {
 		return nil, nil
 	}
 	query := fmt.Sprintf(mysqlFind, placeholders(len(names)), maxFound)
-	rows, err := m.Ask(append([]string{query}, names...)...)
-	return namesOf(rows), err
+	return reply.Query[Name](m, append([]string{query}, names...)...)
 }
 
 // Table implements Reader.
@@ -46,48 +47,68 @@ func (m MySQL) Table(name Name) (*Table, error) {
 	if t == nil {
 		return nil, err
 	}
-	rows, err := m.askIfGranted(Name{"mysql", "innodb_table_stats"}, mysqlAnalyzed, name.Schema, name.Table)
-	if len(rows) > 0 {
-		t.Analyzed = timeOf(rows[0][0])
+
+	analyzed, err := queryIfGranted[string](m, Name{"mysql", "innodb_table_stats"}, mysqlAnalyzed, name.Schema, name.Table)
+	if len(analyzed) > 0 {
+		t.Analyzed = timeOf(analyzed[0])
 	}
 	return t, err
 }
 
 // definition reads all that is in information_schema.
 func (m MySQL) definition(name Name) (*Table, error) {
-	rows, err := m.Ask(mysqlSize, name.Schema, name.Table)
-	if len(rows) == 0 {
+	type sizeRow struct {
+		Rows       string
+		DataBytes  string
+		IndexBytes string
+	}
+	sizes, err := reply.Query[sizeRow](m, mysqlSize, name.Schema, name.Table)
+	if len(sizes) == 0 {
 		return nil, err
 	}
-	size := rows[0]
 	t := &Table{
-		Name: name, Rows: countOf(size[0]), Modified: Unknown,
-		DataBytes: max(0, countOf(size[1])), IndexBytes: max(0, countOf(size[2])),
+		Name:       name,
+		Rows:       countOf(sizes[0].Rows),
+		Modified:   Unknown,
+		DataBytes:  max(0, countOf(sizes[0].DataBytes)),
+		IndexBytes: max(0, countOf(sizes[0].IndexBytes)),
 	}
 
-	rows, err = m.Ask(mysqlColumns, name.Schema, name.Table)
+	type columnRow struct {
+		Name string
+		Type string
+	}
+	columns, err := reply.Query[columnRow](m, mysqlColumns, name.Schema, name.Table)
 	if err != nil {
 		return nil, err
 	}
-
-	for _, row := range rows {
-		t.Columns = append(t.Columns, Column{row[0], mysqlClasses[row[1]]})
+	for _, column := range columns {
+		t.Columns = append(t.Columns, Column{column.Name, mysqlClasses[column.Type]})
 	}
 
-	rows, err = m.Ask(mysqlKeys, name.Schema, name.Table)
+	type keyRow struct {
+		Index     string
+		Column    string
+		NonUnique bool
+		Method    string
+		Order     string
+	}
+	keys, err := reply.Query[keyRow](m, mysqlKeys, name.Schema, name.Table)
 	if err != nil {
 		return nil, err
 	}
-
-	for i, row := range rows {
-		index, column, nonUnique, method, order := row[0], row[1], row[2], row[3], row[4]
-		if i == 0 || index != rows[i-1][0] {
+	for i, row := range keys {
+		if i == 0 || row.Index != keys[i-1].Index {
 			t.Indexes = append(t.Indexes, Index{
-				Name: index, Primary: index == "PRIMARY", Unique: nonUnique == "0", Ordered: method == "BTREE", Hash: method == "HASH",
+				Name:    row.Index,
+				Primary: row.Index == "PRIMARY",
+				Unique:  !row.NonUnique,
+				Ordered: row.Method == "BTREE",
+				Hash:    row.Method == "HASH",
 			})
 		}
-		key := Key{Column: column, Descending: order == "D", Pattern: true}
-		if _, known := t.Column(column); !known {
+		key := Key{Column: row.Column, Descending: row.Order == "D", Pattern: true}
+		if _, known := t.Column(row.Column); !known {
 			key = Key{Expression: "an expression"}
 		}
 		last := &t.Indexes[len(t.Indexes)-1]
@@ -96,12 +117,13 @@ func (m MySQL) definition(name Name) (*Table, error) {
 	return t, nil
 }
 
-// askIfGranted runs a query only if the account can see its table, because a denial counts as an error of the instance.
-func (m MySQL) askIfGranted(table Name, words ...string) ([][]string, error) {
-	if rows, err := m.Ask(mysqlColumns, table.Schema, table.Table); len(rows) == 0 {
+// queryIfGranted runs a query only if the account can see its table, because a denial counts as an error of the instance.
+func queryIfGranted[T any](q reply.Querier, table Name, words ...string) ([]T, error) {
+	columns, err := q.Ask(mysqlColumns, table.Schema, table.Table)
+	if err != nil || columns.Len() == 0 {
 		return nil, err
 	}
-	return m.Ask(words...)
+	return reply.Query[T](q, words...)
 }
 
 func countOf(text string) int64 {

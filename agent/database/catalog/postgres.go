@@ -2,16 +2,16 @@ package catalog
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
 // Postgres reads the catalog of the database to which it is connected. That needs no privilege.
-type Postgres struct{ Querier }
+type Postgres struct{ reply.Querier }
 
 const postgresFind = `/* mooring */ SELECT n.nspname, c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relname = ANY (ARRAY(SELECT json_array_elements_text($1::json)::name)) AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
@@ -45,20 +45,21 @@ WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'p', 'm')`
 // Find implements Reader.
 func (p Postgres) Find(names []string) ([]Name, error) {
 	list, _ := json.Marshal(names) // strings always encode
-	rows, err := p.Ask(fmt.Sprintf(postgresFind, maxFound), string(list))
-	return namesOf(rows), err
+	return reply.Query[Name](p, fmt.Sprintf(postgresFind, maxFound), string(list))
 }
 
 // Table implements Reader.
 func (p Postgres) Table(name Name) (*Table, error) {
-	rows, err := p.Ask(postgresTable, name.Schema, name.Table)
+	rows, err := reply.Query[*Table](p, postgresTable, name.Schema, name.Table)
 	if len(rows) == 0 {
 		return nil, err
 	}
-	t := &Table{Name: name}
-	if json.Unmarshal([]byte(rows[0][0]), t) != nil {
-		return nil, errors.New("the server's description of a table is malformed")
+	t := rows[0]
+	if t == nil {
+		return nil, reply.ErrMalformed
 	}
+
+	t.Name = name
 	for _, index := range t.Indexes {
 		for i := range index.Keys {
 			index.Keys[i].readExpression()
@@ -80,11 +81,4 @@ func (k *Key) readExpression() {
 	}
 	dialect := sqltext.PostgreSQL | sqltext.Complete | sqltext.SafeCharset
 	k.Expression = string(sqltext.AppendNormalized(nil, dialect, []byte(k.Expression), maxExpression))
-}
-
-func namesOf(rows [][]string) (names []Name) {
-	for _, row := range rows {
-		names = append(names, Name{row[0], row[1]})
-	}
-	return names
 }

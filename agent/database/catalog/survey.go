@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/budget"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // These bound the cost of one survey, for the server and for the agent.
@@ -118,16 +118,16 @@ func (s *survey) disconnect() {
 	}
 }
 
-// Ask implements Querier, at the pace of the budget.
-func (s *survey) Ask(words ...string) ([][]string, error) {
+// Ask implements reply.Querier, at the pace of the budget.
+func (s *survey) Ask(words ...string) (reply.Rows, error) {
 	if s.lost != nil {
-		return nil, s.lost
+		return reply.Rows{}, s.lost
 	}
 	if err := s.connect(); err != nil {
-		return nil, err
+		return reply.Rows{}, err
 	}
 	if err := s.pause(); err != nil {
-		return nil, err
+		return reply.Rows{}, err
 	}
 	rows, err := s.conn.Ask(words...)
 	if isDeclined(err) {
@@ -143,26 +143,6 @@ func (s *survey) Ask(words ...string) ([][]string, error) {
 	return rows, err
 }
 
-// table is Ask for a result whose rows must have a number of columns.
-func (s *survey) table(columns int, words ...string) ([][]string, error) {
-	rows, err := s.Ask(words...)
-	for _, row := range rows {
-		if len(row) < columns {
-			return nil, errMalformed
-		}
-	}
-	return rows, err
-}
-
-// row is table for a result that has one row.
-func (s *survey) row(columns int, words ...string) ([]string, error) {
-	rows, err := s.table(columns, words...)
-	if len(rows) == 0 {
-		return nil, cmp.Or(err, errMalformed)
-	}
-	return rows[0], nil
-}
-
 // cut is an error that already is a Gap.
 type cut struct{ Gap }
 
@@ -171,7 +151,6 @@ func (c *cut) Error() string { return c.Reason }
 func cutBy(reason, remedy string) error { return &cut{Gap{Reason: reason, Remedy: remedy}} }
 
 var (
-	errMalformed = cutBy("the server's reply cannot be read", "check that the policy names the right engine")
 	errOutOfTime = cutBy("the time of an inspection was used up", "inspect again when the server is less busy")
 	errDenied    = &activeprobe.Failure{Reason: activeprobe.ReasonDenied, Answered: true}
 )
@@ -195,6 +174,8 @@ func (s *survey) read(part Part, query func(*survey) error) {
 	switch c, ok := errors.AsType[*cut](err); {
 	case ok:
 		gap = c.Gap
+	case errors.Is(err, reply.ErrMalformed):
+		gap = Gap{Reason: err.Error(), Remedy: "check that the policy names the right engine"}
 	case declined != nil:
 		gap = Gap{Reason: declined.Reason, Remedy: declined.Remedy}
 	case f != nil && (f.Reason == activeprobe.ReasonDenied || f.Reason == activeprobe.ReasonSchema):

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 const (
@@ -28,20 +29,20 @@ const (
 )
 
 // command runs a command whose arguments, in JSON, complete its format. The server's timeout is that of a probe.
-func (s *survey) command(reply any, database, format string, args ...any) error {
+func (s *survey) command(into any, database, format string, args ...any) error {
 	text := fmt.Sprintf(format, args...)
 	if !strings.HasPrefix(text, `"getMore"`) {
 		text += `, "maxTimeMS": 1900`
 	}
-	row, err := s.row(1, fmt.Sprintf(`{%s, "$db": %s}`, text, quoted(database)), "")
+	response, err := reply.QueryRow[string](s, fmt.Sprintf(`{%s, "$db": %s}`, text, quoted(database)), "")
 	if err != nil {
 		return err
 	}
-	d := json.NewDecoder(strings.NewReader(row[0]))
+	d := json.NewDecoder(strings.NewReader(response))
 
 	d.UseNumber()
-	if d.Decode(reply) != nil {
-		return errMalformed
+	if d.Decode(into) != nil {
+		return reply.ErrMalformed
 	}
 
 	return nil
@@ -61,9 +62,9 @@ type mongoCursor[T any] struct {
 
 // aggregate returns one batch, which the pipelines do not exceed.
 func aggregate[T any](s *survey, database, target, pipeline string) ([]T, error) {
-	var reply mongoCursor[T]
-	err := s.command(&reply, database, `"aggregate": %s, "pipeline": %s, "cursor": {"batchSize": %d}`, target, pipeline, mongoBatch+1)
-	return reply.Cursor.FirstBatch, err
+	var response mongoCursor[T]
+	err := s.command(&response, database, `"aggregate": %s, "pipeline": %s, "cursor": {"batchSize": %d}`, target, pipeline, mongoBatch+1)
+	return response.Cursor.FirstBatch, err
 }
 
 type document = map[string]any
@@ -151,7 +152,7 @@ var mongoSuperusers = []string{"root", "__system", "userAdminAnyDatabase", "user
 
 func mongoAccounts(s *survey) error {
 	type role struct{ Role, DB string }
-	var reply struct {
+	var response struct {
 		Users []struct {
 			User, DB string
 			Roles    []role
@@ -162,27 +163,27 @@ func mongoAccounts(s *survey) error {
 		}
 	}
 	// Only a role of the database admin can include one of that database.
-	if err := s.command(&reply, "admin", `"rolesInfo": 1`); err != nil {
+	if err := s.command(&response, "admin", `"rolesInfo": 1`); err != nil {
 		return err
 	}
 	names := slices.Clone(mongoSuperusers)
 	grantsAll := func(r role) bool { return r.DB == "admin" && slices.Contains(names, r.Role) }
-	for _, r := range reply.Roles {
+	for _, r := range response.Roles {
 		if slices.ContainsFunc(r.InheritedRoles, grantsAll) {
 			names = append(names, r.Role)
 		}
 	}
-	err := s.command(&reply, "admin", `"usersInfo": {"forAllDBs": true}`)
-	for _, u := range reply.Users {
+	err := s.command(&response, "admin", `"usersInfo": {"forAllDBs": true}`)
+	for _, u := range response.Users {
 		err = s.addAccount(Account{Name: u.User, Database: u.DB, CanLogin: true, Superuser: slices.ContainsFunc(u.Roles, grantsAll)})
 	}
 	return err
 }
 
 func mongoDatabases(s *survey) error {
-	var reply struct{ Databases []struct{ Name string } }
-	err := s.command(&reply, "admin", `"listDatabases": 1, "nameOnly": true, "authorizedDatabases": false`)
-	for _, db := range reply.Databases {
+	var response struct{ Databases []struct{ Name string } }
+	err := s.command(&response, "admin", `"listDatabases": 1, "nameOnly": true, "authorizedDatabases": false`)
+	for _, db := range response.Databases {
 		if err == nil && !slices.Contains([]string{"admin", "local", "config"}, db.Name) {
 			err = mongoCollections(s, db.Name)
 		}
@@ -192,17 +193,17 @@ func mongoDatabases(s *survey) error {
 
 func mongoCollections(s *survey, database string) error {
 	type collection struct{ Name, Type string }
-	var reply mongoCursor[collection]
-	err := s.command(&reply, database, `"listCollections": 1, "nameOnly": true, "cursor": {"batchSize": %d}`, mongoBatch)
-	all := reply.Cursor.FirstBatch
-	for err == nil && reply.Cursor.ID != 0 && len(all) <= maxTables { // the server expires a cursor that is left
-		id := reply.Cursor.ID
-		reply = mongoCursor[collection]{}
-		err = s.command(&reply, database,
+	var response mongoCursor[collection]
+	err := s.command(&response, database, `"listCollections": 1, "nameOnly": true, "cursor": {"batchSize": %d}`, mongoBatch)
+	all := response.Cursor.FirstBatch
+	for err == nil && response.Cursor.ID != 0 && len(all) <= maxTables { // the server expires a cursor that is left
+		id := response.Cursor.ID
+		response = mongoCursor[collection]{}
+		err = s.command(&response, database,
 			`"getMore": {"$numberLong": "%d"}, "collection": "$cmd.listCollections", "batchSize": %d`, id, mongoBatch)
-		all = append(all, reply.Cursor.NextBatch...)
+		all = append(all, response.Cursor.NextBatch...)
 	}
-	if err == nil && reply.Cursor.ID != 0 {
+	if err == nil && response.Cursor.ID != 0 {
 		err = tooMany(maxTables, "tables")
 	}
 	for _, c := range all {

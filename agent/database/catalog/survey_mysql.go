@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 const (
@@ -59,19 +59,25 @@ var mysqlVersion = regexp.MustCompile(`^(?:.*TiDB-v)?([0-9.]*[0-9])`)
 
 func placeholders(n int) string { return strings.TrimSuffix(strings.Repeat("?, ", n), ", ") }
 
+// variable is a row of SHOW VARIABLES or SHOW STATUS.
+type variable struct {
+	Name  string
+	Value string
+}
+
 func mysqlSettings(s *survey) error {
 	names, more := append(s.listedNames(), "version"), append(s.moreNames(), "")
 	query := fmt.Sprintf(mysqlSettingsQuery, placeholders(len(names)), placeholders(len(more)))
-	rows, err := s.table(2, slices.Concat([]string{query}, names, more)...)
+	rows, err := reply.Query[variable](s, slices.Concat([]string{query}, names, more)...)
 	for _, row := range rows {
-		if row[0] != "version" {
-			s.addSetting(row[0], Setting{Value: row[1]})
+		if row.Name != "version" {
+			s.addSetting(row.Name, Setting{Value: row.Value})
 			continue
 		}
-		if m := mysqlVersion.FindStringSubmatch(row[1]); m != nil {
+		if m := mysqlVersion.FindStringSubmatch(row.Value); m != nil {
 			s.Version = m[1]
 		}
-		if strings.Contains(row[1], "MariaDB") { // it may have been declared as mysql
+		if strings.Contains(row.Value, "MariaDB") { // it may have been declared as mysql
 			s.Engine = state.MariaDB
 		}
 	}
@@ -79,9 +85,13 @@ func mysqlSettings(s *survey) error {
 }
 
 func mysqlSessions(s *survey) error {
-	rows, err := s.table(2, fmt.Sprintf(mysqlSessionsQuery, maxSessions+1))
+	type sessionRow struct {
+		User string
+		Host string
+	}
+	rows, err := reply.Query[sessionRow](s, fmt.Sprintf(mysqlSessionsQuery, maxSessions+1))
 	for _, row := range rows {
-		s.addSession(row[0], "", strings.Replace(withoutPort(row[1]), "localhost", "127.0.0.1", 1), row[1] == "")
+		s.addSession(row.User, "", strings.Replace(withoutPort(row.Host), "localhost", "127.0.0.1", 1), row.Host == "")
 	}
 	return err
 }
@@ -103,8 +113,8 @@ func surveyMySQL(s *survey) {
 
 // sees fails without a request that the server denies, because a denial counts as an error of the instance.
 func (s *survey) sees(schema, table string) error {
-	rows, err := s.Ask(mysqlColumns, schema, table)
-	if len(rows) == 0 && err == nil {
+	columns, err := s.Ask(mysqlColumns, schema, table)
+	if err == nil && columns.Len() == 0 {
 		return errDenied
 	}
 	return err
@@ -114,25 +124,30 @@ func mysqlAccounts(s *survey) error {
 	if err := s.sees("mooring", "accounts"); err != nil {
 		return err
 	}
-	rows, err := s.table(6, fmt.Sprintf(mysqlAccountsQuery, maxAccounts+1))
+	type accountRow struct {
+		Name       string
+		Host       string
+		CanLogin   bool
+		NoPassword bool
+		Superuser  bool
+		Roles      string
+	}
+	rows, err := reply.Query[accountRow](s, fmt.Sprintf(mysqlAccountsQuery, maxAccounts+1))
 	for _, row := range rows {
 		err = s.addAccount(Account{
-			Name: row[0], Host: row[1], CanLogin: row[2] == "1", NoPassword: row[3] == "1", Superuser: row[4] == "1",
-			roles: strings.Split(row[5], "\n"),
+			Name: row.Name, Host: row.Host, CanLogin: row.CanLogin, NoPassword: row.NoPassword, Superuser: row.Superuser,
+			roles: strings.Split(row.Roles, "\n"),
 		})
 	}
 	return err
 }
 
 func mysqlRoutines(s *survey) error {
-	row, err := s.row(1, mysqlRoutinesQuery)
-	if err != nil || row[0] == "" {
+	all, err := reply.QueryRow[[][4]string](s, mysqlRoutinesQuery)
+	if err != nil {
 		return err
 	}
-	var all [][4]string
-	if json.Unmarshal([]byte(row[0]), &all) != nil {
-		return errMalformed
-	}
+
 	for _, r := range all {
 		o := Object{Feature: Procedures, Kind: r[0], Schema: r[1], Table: r[2], Name: r[3]}
 		if o.Kind == "TRIGGER" {
@@ -161,10 +176,14 @@ func mysqlModified(s *survey) error {
 	if s.Engine == state.MySQL && !AtLeast(s.Version, 8) {
 		query = mysqlModifiedQueries[state.MariaDB]
 	}
-	rows, err := s.table(2, fmt.Sprintf("/* mooring */ %s LIMIT %d", query, maxObjects))
+	type modifiedRow struct {
+		Table string
+		Rows  string
+	}
+	rows, err := reply.Query[modifiedRow](s, fmt.Sprintf("/* mooring */ %s LIMIT %d", query, maxObjects))
 	counts := map[string]int64{}
 	for _, row := range rows {
-		counts[innoDBTable(row[0])] += countOf(row[1])
+		counts[innoDBTable(row.Table)] += countOf(row.Rows)
 	}
 	for _, t := range s.Tables {
 		t.Modified = counts[t.Schema+"/"+t.Table]
@@ -203,9 +222,9 @@ func (t *mysqlTables) chooseScans(s *survey) error {
 	default:
 		return cutBy("the server does not count the use of indexes", "set performance_schema to ON")
 	}
-	row, err := s.row(2, mysqlUptimeQuery)
+	row, err := reply.QueryRow[variable](s, mysqlUptimeQuery)
 	if err == nil {
-		s.CountedSince = time.Now().Add(-time.Duration(max(0, countOf(row[1]))) * time.Second)
+		s.CountedSince = time.Now().Add(-time.Duration(max(0, countOf(row.Value))) * time.Second)
 	}
 	return err
 }
@@ -220,12 +239,12 @@ func (t *mysqlTables) readSchemas(s *survey) error {
 			return err
 		}
 	}
-	schemas, err := s.table(1, fmt.Sprintf(mysqlSchemasQuery, maxTables+1))
+	schemas, err := reply.Query[string](s, fmt.Sprintf(mysqlSchemasQuery, maxTables+1))
 	if len(schemas) > maxTables {
 		return tooMany(maxTables, "schemas")
 	}
-	for _, row := range schemas {
-		t.schema = row[0]
+	for _, schema := range schemas {
+		t.schema = schema
 		if err := t.readSchema(); err != nil {
 			return err
 		}
@@ -238,8 +257,8 @@ func (t *mysqlTables) readSchema() error {
 		if offset > maxTables {
 			return tooMany(maxTables, "tables")
 		}
-		rows, err := t.table(1, fmt.Sprintf(mysqlNamesQuery, offset, namesPerPage), t.schema)
-		for names := slices.Concat(rows...); len(names) > 0; names = names[len(t.names):] {
+		rows, err := reply.Query[string](t, fmt.Sprintf(mysqlNamesQuery, offset, namesPerPage), t.schema)
+		for names := rows; len(names) > 0; names = names[len(t.names):] {
 			if err := t.choosePage(names); err != nil {
 				return err
 			}
@@ -256,26 +275,51 @@ func (t *mysqlTables) readSchema() error {
 	}
 }
 
-func (t *mysqlTables) askPage(columns int, query string) ([][]string, error) {
+// queryPage returns the rows of a query for the tables of the page.
+func queryPage[T any](t *mysqlTables, query string) ([]T, error) {
 	query = "/* mooring */ " + fmt.Sprintf(query, placeholders(len(t.names)))
-	rows, err := t.table(columns, slices.Concat([]string{query, t.schema}, t.names)...)
-	// The comparison can ignore letter case.
-	return slices.DeleteFunc(rows, func(row []string) bool { return !slices.Contains(t.names, row[0]) }), err
+	rows, err := t.Ask(slices.Concat([]string{query, t.schema}, t.names)...)
+	if err != nil {
+		return nil, err
+	}
+	tables, err := reply.All[string](rows)
+	if err != nil {
+		return nil, err
+	}
+	all, err := reply.All[T](rows)
+	if err != nil {
+		return nil, err
+	}
+
+	var inPage []T
+	for i, table := range tables {
+		if slices.Contains(t.names, table) { // the server's comparison can ignore letter case
+			inPage = append(inPage, all[i])
+		}
+	}
+	return inPage, nil
 }
 
 var errLockedTable = cutBy("some tables are locked or too slow to open, and were skipped", "inspect again when no DDL is running")
 
 func (t *mysqlTables) readPage() error {
 	t.byName = map[string]*Table{}
-	rows, err := t.askPage(5, mysqlPageSizes)
+	type tableRow struct {
+		Table   string
+		Type    string
+		Rows    string
+		Bytes   string
+		Options string
+	}
+	rows, err := queryPage[tableRow](t, mysqlPageSizes)
 	for _, row := range rows {
-		switch row[1] {
+		switch row.Type {
 		case "VIEW":
-			t.addObject(Object{Feature: Views, Kind: "VIEW", Schema: t.schema, Name: row[0]})
+			t.addObject(Object{Feature: Views, Kind: "VIEW", Schema: t.schema, Name: row.Table})
 		case "BASE TABLE", "SYSTEM VERSIONED":
-			t.byName[row[0]] = &Table{
-				Name: Name{t.schema, row[0]}, Rows: countOf(row[2]), DataBytes: max(0, countOf(row[3])),
-				Partitioned: strings.Contains(row[4], "partitioned"), Keyless: true,
+			t.byName[row.Table] = &Table{
+				Name: Name{t.schema, row.Table}, Rows: countOf(row.Rows), DataBytes: max(0, countOf(row.Bytes)),
+				Partitioned: strings.Contains(row.Options, "partitioned"), Keyless: true,
 			}
 		}
 	}
@@ -307,22 +351,31 @@ func (t *mysqlTables) hidden() string {
 }
 
 func (t *mysqlTables) addIndexes() error {
-	rows, err := t.askPage(7, strings.Replace(mysqlPageKeys, "HIDDEN", t.hidden(), 1))
+	type keyRow struct {
+		Table     string
+		Index     string
+		Column    string
+		NonUnique bool
+		Method    string
+		Form      string
+		Hidden    bool
+	}
+	rows, err := queryPage[keyRow](t, strings.Replace(mysqlPageKeys, "HIDDEN", t.hidden(), 1))
 	for _, row := range rows {
-		table, name, column, method := t.byName[row[0]], row[1], row[2], row[4]
+		table, name, column, method := t.byName[row.Table], row.Index, row.Column, row.Method
 		if table == nil {
 			continue
 		}
 		if table.index(name) == nil {
 			table.Keyless = table.Keyless && name != "PRIMARY"
 			table.Indexes = append(table.Indexes, Index{
-				Name: name, Primary: name == "PRIMARY", Fixed: name == "PRIMARY", Unique: row[3] == "0", Invalid: row[6] == "1",
+				Name: name, Primary: name == "PRIMARY", Fixed: name == "PRIMARY", Unique: !row.NonUnique, Invalid: row.Hidden,
 				// The server does not count the use of other kinds.
 				Ordered: method == "BTREE", Variant: method, Needed: method != "BTREE",
 			})
 		}
 		x := table.index(name)
-		x.Parts = append(x.Parts, column+"\x00"+row[5])
+		x.Parts = append(x.Parts, column+"\x00"+row.Form)
 		if column == "" || column == "NULL" { // its expression can contain literals, so it is not read
 			x.Variant = name
 		}
@@ -331,29 +384,39 @@ func (t *mysqlTables) addIndexes() error {
 }
 
 func (t *mysqlTables) addReferences() error {
-	rows, err := t.askPage(3, mysqlPageReferences)
+	type referenceRow struct {
+		Table      string
+		Constraint string
+		Column     string
+	}
+	rows, err := queryPage[referenceRow](t, mysqlPageReferences)
 	for _, row := range rows {
-		table := t.byName[row[0]]
+		table := t.byName[row.Table]
 		if table == nil {
 			continue
 		}
-		t.addObject(Object{Feature: ForeignKeys, Kind: "FOREIGN KEY", Schema: t.schema, Table: row[0], Name: row[1]})
+		t.addObject(Object{Feature: ForeignKeys, Kind: "FOREIGN KEY", Schema: t.schema, Table: row.Table, Name: row.Constraint})
 		for i := range table.Indexes {
 			x := &table.Indexes[i]
-			x.Needed = x.Needed || strings.HasPrefix(x.Parts[0], row[2]+"\x00")
+			x.Needed = x.Needed || strings.HasPrefix(x.Parts[0], row.Column+"\x00")
 		}
 	}
 	return err
 }
 
 func (t *mysqlTables) addScans(*survey) error {
-	rows, err := t.askPage(3, t.scans)
+	type scansRow struct {
+		Table string
+		Index string
+		Scans string
+	}
+	rows, err := queryPage[scansRow](t, t.scans)
 	if err != nil {
 		t.scans = "" // one denial is enough
 	}
 	for _, row := range rows {
-		if x := t.byName[row[0]].index(row[1]); x != nil {
-			x.Scans = countOf(row[2])
+		if x := t.byName[row.Table].index(row.Index); x != nil {
+			x.Scans = countOf(row.Scans)
 		}
 	}
 	return err

@@ -77,10 +77,14 @@ func (t *mysqlTables) choosePage(names []string) error {
 // countInPage returns a count for each table of the page.
 func (t *mysqlTables) countInPage(query string) (map[string]int64, error) {
 	const maxCount = 1 << 20 // it keeps products from overflowing
-	rows, err := t.askPage(2, query)
+	type countRow struct {
+		Table string
+		Count string
+	}
+	rows, err := queryPage[countRow](t, query)
 	counts := map[string]int64{}
 	for _, row := range rows {
-		counts[row[0]] = min(max(0, countOf(row[1])), maxCount)
+		counts[row.Table] = min(max(0, countOf(row.Count)), maxCount)
 	}
 	return counts, err
 }

@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // What is set only for Mooring's own session says nothing about the server.
@@ -124,23 +124,43 @@ JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('v', 'm') AND 
 }
 
 func postgresSettings(s *survey) error {
-	rows, err := s.table(4, postgresSettingsQuery, strings.Join(s.listedNames(), " "), strings.Join(s.moreNames(), " "))
+	type settingRow struct {
+		Name    string
+		Value   string
+		Native  string
+		Restart bool
+	}
+	rows, err := reply.Query[settingRow](s, postgresSettingsQuery, strings.Join(s.listedNames(), " "), strings.Join(s.moreNames(), " "))
+	if err != nil {
+		return err
+	}
+
 	for _, row := range rows {
-		if row[0] == "" {
-			s.Version = row[1]
+		if row.Name == "" {
+			s.Version = row.Value
 		} else {
-			s.addSetting(row[0], Setting{Value: row[1], Native: row[2], Restart: row[3] == "t"})
+			s.addSetting(row.Name, Setting{Value: row.Value, Native: row.Native, Restart: row.Restart})
 		}
 	}
-	return err
+	return nil
 }
 
 func postgresSessions(s *survey) error {
-	rows, err := s.table(4, fmt.Sprintf(postgresSessionsQuery, maxSessions+1))
-	for _, row := range rows {
-		s.addSession(row[0], row[1], row[2], row[3] == "t")
+	type sessionRow struct {
+		User        string
+		Application string
+		Address     string
+		Socket      bool
 	}
-	return err
+	rows, err := reply.Query[sessionRow](s, fmt.Sprintf(postgresSessionsQuery, maxSessions+1))
+	if err != nil {
+		return err
+	}
+
+	for _, row := range rows {
+		s.addSession(row.User, row.Application, row.Address, row.Socket)
+	}
+	return nil
 }
 
 func surveyPostgres(s *survey) {
@@ -155,84 +175,118 @@ func surveyPostgres(s *survey) {
 	}
 }
 
-func postgresOverrides(s *survey) error {
-	rows, err := s.table(4, fmt.Sprintf(postgresOverridesQuery, maxAccounts))
-	for _, row := range rows {
-		s.Overrides = append(s.Overrides, Override{row[0], row[1], row[2], row[3]})
-	}
+func postgresOverrides(s *survey) (err error) {
+	s.Overrides, err = reply.Query[Override](s, fmt.Sprintf(postgresOverridesQuery, maxAccounts))
 	return err
 }
 
 func postgresAccounts(s *survey) error {
-	rows, err := s.table(4, fmt.Sprintf(postgresAccountsQuery, maxAccounts+1))
-	for _, row := range rows {
-		a := Account{Name: row[0], CanLogin: row[1] == "t", Superuser: row[2] == "t"}
-		_ = json.Unmarshal([]byte(row[3]), &a.roles) // it is empty without roles
-		err = s.addAccount(a)
+	type roleRow struct {
+		Name      string
+		CanLogin  bool
+		Superuser bool
+		Roles     []string
 	}
-	return err
-}
-
-func postgresRules(s *survey) error {
-	source, err := s.row(1, postgresRulesSource)
+	rows, err := reply.Query[roleRow](s, fmt.Sprintf(postgresAccountsQuery, maxAccounts+1))
 	if err != nil {
 		return err
 	}
-	if source[0] != "mooring.client_rules()" && source[0] != "pg_hba_file_rules" {
+
+	for _, row := range rows {
+		account := Account{
+			Name:      row.Name,
+			CanLogin:  row.CanLogin,
+			Superuser: row.Superuser,
+			roles:     row.Roles,
+		}
+		if err := s.addAccount(account); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func postgresRules(s *survey) error {
+	source, err := reply.QueryRow[string](s, postgresRulesSource)
+	if err != nil {
+		return err
+	}
+	if source != "mooring.client_rules()" && source != "pg_hba_file_rules" {
 		return errDenied
 	}
-	rows, err := s.table(1, fmt.Sprintf(postgresRulesQuery, source[0], maxAccounts+1))
-	if len(rows) > maxAccounts {
-		rows, err = rows[:maxAccounts], tooMany(maxAccounts, "client rules")
+
+	rows, err := reply.Query[struct{ Rule HostRule }](s, fmt.Sprintf(postgresRulesQuery, source, maxAccounts+1))
+	if err != nil {
+		return err
 	}
-	for _, row := range rows {
-		var rule HostRule
-		if json.Unmarshal([]byte(row[0]), &rule) != nil {
-			return errMalformed
+	for i, row := range rows {
+		if i == maxAccounts {
+			return tooMany(maxAccounts, "client rules")
 		}
-		if network, ok := ParseNetwork(rule.Address); ok {
-			rule.Address = network.String()
+		if network, ok := ParseNetwork(row.Rule.Address); ok {
+			row.Rule.Address = network.String()
 		}
-		s.Allowlist = append(s.Allowlist, rule)
+		s.Allowlist = append(s.Allowlist, row.Rule)
 	}
-	return err
+	return nil
 }
 
 func postgresArchiver(s *survey) error {
-	row, err := s.row(5, postgresArchiverQuery)
-	if err != nil || row[0] != "t" {
+	type archiverRow struct {
+		Enabled     bool
+		MayList     bool
+		SucceededMs *float64
+		FailedMs    *float64
+		Discards    bool
+	}
+	row, err := reply.QueryRow[archiverRow](s, postgresArchiverQuery)
+	if err != nil || !row.Enabled {
 		return err
 	}
-	moment := func(milliseconds string) time.Time {
-		if n, err := strconv.ParseFloat(milliseconds, 64); err == nil {
-			return time.UnixMilli(int64(n))
+
+	moment := func(milliseconds *float64) time.Time {
+		if milliseconds == nil {
+			return time.Time{}
 		}
-		return time.Time{}
+		return time.UnixMilli(int64(*milliseconds))
 	}
-	s.Archiver = &Archiver{Succeeded: moment(row[2]), Failed: moment(row[3]), Discards: row[4] == "t"}
-	if row[1] != "t" {
+	s.Archiver = &Archiver{
+		Succeeded: moment(row.SucceededMs),
+		Failed:    moment(row.FailedMs),
+		Discards:  row.Discards,
+	}
+	if !row.MayList {
 		return errDenied
 	}
 
-	row, err = s.row(2, postgresWaitingQuery)
-	if err == nil {
-		s.Archiver.Waiting, s.Archiver.Oldest = countOf(row[0]), time.Duration(max(0, countOf(row[1])))*time.Second
+	type waitingRow struct {
+		Segments      int64
+		OldestSeconds int64
 	}
-
-	return err
+	waiting, err := reply.QueryRow[waitingRow](s, postgresWaitingQuery)
+	if err != nil {
+		return err
+	}
+	s.Archiver.Waiting = waiting.Segments
+	s.Archiver.Oldest = time.Duration(max(0, waiting.OldestSeconds)) * time.Second
+	return nil
 }
 
 func postgresDatabases(s *survey) error {
-	rows, err := s.table(2, fmt.Sprintf(postgresDatabasesQuery, maxDatabases+1))
+	type databaseRow struct {
+		Name         string
+		CountedSince string
+	}
+	rows, err := reply.Query[databaseRow](s, fmt.Sprintf(postgresDatabasesQuery, maxDatabases+1))
 	if len(rows) > maxDatabases {
 		rows, err = rows[:maxDatabases], tooMany(maxDatabases, "databases")
 	}
 	for _, row := range rows {
-		if since := timeOf(row[1]); since.After(s.CountedSince) {
+		if since := timeOf(row.CountedSince); since.After(s.CountedSince) {
 			s.CountedSince = since
 		}
 		s.disconnect()
-		s.database = row[0]
+		s.database = row.Name
 		failure := s.connect()
 		if isDeclined(failure) || failure == errOutOfTime {
 			return failure
@@ -255,47 +309,63 @@ func postgresDatabases(s *survey) error {
 }
 
 func postgresTables(s *survey) error {
-	session, err := s.row(2, postgresSession)
-	if err != nil || session[1] != "t" {
+	type sessionRow struct {
+		Settings  int
+		HasTables bool
+	}
+	session, err := reply.QueryRow[sessionRow](s, postgresSession)
+	if err != nil || !session.HasTables {
 		return err
 	}
 	if _, err := s.Ask(postgresTablesQuery); err != nil {
 		return err
 	}
 
-	for after := int64(0); ; {
-		rows, err := s.table(2, fmt.Sprintf(postgresTablesPage, after, true))
+	type tableRow struct {
+		OID   uint32
+		Table Table
+	}
+	for after := uint32(0); ; {
+		rows, err := reply.Query[tableRow](s, fmt.Sprintf(postgresTablesPage, after, true))
 		if f, ok := errors.AsType[*activeprobe.Failure](err); ok && f.Answered { // a table is locked
-			rows, err = s.table(2, fmt.Sprintf(postgresTablesPage, after, false))
+			rows, err = reply.Query[tableRow](s, fmt.Sprintf(postgresTablesPage, after, false))
 		}
+		if err != nil {
+			return err
+		}
+
 		for _, row := range rows {
-			t := &Table{Database: s.database}
-			if json.Unmarshal([]byte(row[1]), t) != nil {
-				return errMalformed
-			}
-			if err := s.addTable(t); err != nil {
+			row.Table.Database = s.database
+			if err := s.addTable(&row.Table); err != nil {
 				return err
 			}
-			after = countOf(row[0])
+			after = row.OID
 		}
 		if len(rows) < postgresPage {
-			return err
+			return nil
 		}
 	}
 }
 
 func postgresObjects(s *survey) error {
+	type objectRow struct {
+		Kind      string
+		Schema    string
+		Table     string
+		Name      string
+		Arguments string
+	}
 	for _, feature := range s.Features {
 		query := postgresObjectsQueries[feature]
 		if query == "" {
 			continue
 		}
-		rows, err := s.table(5, fmt.Sprintf("/* mooring */ %s AND %s LIMIT %d", query, postgresUserSchema, maxObjects))
+		rows, err := reply.Query[objectRow](s, fmt.Sprintf("/* mooring */ %s AND %s LIMIT %d", query, postgresUserSchema, maxObjects))
 		if err != nil {
 			return err
 		}
 		for _, row := range rows {
-			s.addObject(Object{feature, row[0], s.database, row[1], row[2], row[3], row[4]})
+			s.addObject(Object{feature, row.Kind, s.database, row.Schema, row.Table, row.Name, row.Arguments})
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // maxRedisClients limits CLIENT LIST, during which the server does nothing else.
@@ -14,17 +15,17 @@ const maxRedisClients = 500
 
 // redisInfo returns the value of the first field that a section has.
 func (s *survey) redisInfo(section string, fields ...string) (string, error) {
-	row, err := s.row(1, "INFO", section)
+	info, err := reply.QueryRow[string](s, "INFO", section)
 	if err != nil {
 		return "", err
 	}
 	for _, field := range fields {
-		if _, rest, ok := strings.Cut(row[0], "\n"+field+":"); ok {
+		if _, rest, ok := strings.Cut(info, "\n"+field+":"); ok {
 			value, _, _ := strings.Cut(rest, "\r")
 			return value, nil
 		}
 	}
-	return "", errMalformed
+	return "", reply.ErrMalformed
 }
 
 func redisSettings(s *survey) (err error) {
@@ -38,7 +39,7 @@ func redisSettings(s *survey) (err error) {
 		perCommand = 1
 	}
 	for names := range slices.Chunk(s.listedNames(), perCommand) {
-		row, err := s.row(0, append([]string{"CONFIG", "GET"}, names...)...)
+		row, err := reply.QueryRow[[]string](s, append([]string{"CONFIG", "GET"}, names...)...)
 		f, _ := errors.AsType[*activeprobe.Failure](err)
 		if f != nil && f.Answered {
 			s.addRedisInfoSettings()
@@ -87,11 +88,11 @@ func redisSessions(s *survey) error {
 			fmt.Sprintf("listing more than %d clients would delay them", maxRedisClients), "inspect again when there are fewer",
 		)
 	}
-	row, err := s.row(1, "CLIENT", "LIST")
+	list, err := reply.QueryRow[string](s, "CLIENT", "LIST")
 	if err != nil {
 		return err
 	}
-	for line := range strings.Lines(row[0]) {
+	for line := range strings.Lines(list) {
 		client := map[string]string{}
 		for field := range strings.FieldsSeq(line) {
 			name, value, _ := strings.Cut(field, "=")
@@ -119,13 +120,13 @@ func redisAccounts(s *survey) error {
 	if !AtLeast(s.Version, 7) {
 		return cutBy("before version 7, Redis shows privileges only together with password hashes", "upgrade, or exempt the check")
 	}
-	names, err := s.row(1, "ACL", "USERS")
+	names, err := reply.QueryRow[[]string](s, "ACL", "USERS")
 	for _, name := range names {
-		answer, err := s.row(1, "ACL", "DRYRUN", name, "ACL", "SETUSER", name)
+		answer, err := reply.QueryRow[string](s, "ACL", "DRYRUN", name, "ACL", "SETUSER", name)
 		if err != nil {
 			return err
 		}
-		if err := s.addAccount(Account{Name: name, CanLogin: true, Superuser: answer[0] == "OK"}); err != nil {
+		if err := s.addAccount(Account{Name: name, CanLogin: true, Superuser: answer == "OK"}); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/budget"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/cmd/test/kit/parsertest"
 )
 
@@ -20,15 +21,15 @@ type answers map[string][][]string
 
 func (a answers) Close() error { return nil }
 
-func (a answers) Ask(words ...string) ([][]string, error) {
+func (a answers) Ask(words ...string) (reply.Rows, error) {
 	for text, rows := range a {
 		if strings.Contains(words[0], text) {
 			_, limit, _ := strings.Cut(words[0], "LIMIT ")
 			n, err := strconv.Atoi(limit)
-			return rows[:min(len(rows), n)], err
+			return reply.Of(rows[:min(len(rows), n)]...), err
 		}
 	}
-	return nil, nil
+	return reply.Rows{}, nil
 }
 
 func budgetOf(memoryLimit int64) *budget.Budget {
@@ -71,7 +72,8 @@ type manyTables struct {
 
 func (m *manyTables) Close() error { return nil }
 
-func (m *manyTables) Ask(words ...string) (rows [][]string, _ error) {
+func (m *manyTables) Ask(words ...string) (reply.Rows, error) {
+	var rows [][]string
 	query := words[0]
 	switch {
 	case strings.Contains(query, "TABLESTATS"):
@@ -82,9 +84,10 @@ func (m *manyTables) Ask(words ...string) (rows [][]string, _ error) {
 		rows = slices.Collect(slices.Chunk(m.names(), 1))
 	case strings.Contains(query, "TABLE_NAME IN"):
 		m.open(words[2:])
-		return m.describe(query, words[2:])
+		rows, err := m.describe(query, words[2:])
+		return reply.Of(rows...), err
 	}
-	return rows, nil
+	return reply.Of(rows...), nil
 }
 
 func (m *manyTables) names() (all []string) {
@@ -167,9 +170,9 @@ type sameReply string
 
 func (sameReply) Close() error { return nil }
 
-func (r sameReply) Ask(...string) ([][]string, error) {
+func (r sameReply) Ask(...string) (reply.Rows, error) {
 	const widestRow = 8
-	return [][]string{slices.Repeat([]string{string(r)}, widestRow)}, nil
+	return reply.Of(slices.Repeat([]string{string(r)}, widestRow)), nil
 }
 
 func TestASurveyEndsOnAnyReplyWithLinearMemory(t *testing.T) {
@@ -186,5 +189,34 @@ func TestASurveyEndsOnAnyReplyWithLinearMemory(t *testing.T) {
 			})
 			require.NoError(t, err)
 		})
+	}
+}
+
+// shortRows answers every request with one row that has too few columns, or none.
+type shortRows int
+
+func (shortRows) Close() error { return nil }
+
+func (n shortRows) Ask(...string) (reply.Rows, error) {
+	return reply.Of(slices.Repeat([]string{"1"}, int(n))), nil
+}
+
+func TestAShortReplyIsAGapOrAnError(t *testing.T) {
+	for _, server := range []shortRows{0, 1} {
+		for engine := range surveyors {
+			facts, err := Read(t.Context(), engine, Survey{
+				Budget: budgetOf(0),
+				Dial:   func(string) (activeprobe.Conn, error) { return server, nil },
+			})
+			require.NoError(t, err)
+			require.Equal(t, reply.ErrMalformed.Error(), facts.Gaps[Settings].Reason, engine)
+		}
+
+		for _, reader := range []Reader{Postgres{server}, MySQL{server}, TiDB{MySQL{server}}} {
+			_, err := reader.Find([]string{"orders"})
+			require.ErrorIs(t, err, reply.ErrMalformed)
+			_, err = reader.Table(Name{"shop", "orders"})
+			require.ErrorIs(t, err, reply.ErrMalformed)
+		}
 	}
 }

@@ -13,9 +13,17 @@ func (d TiDB) Table(name Name) (*Table, error) {
 	if t == nil {
 		return nil, err
 	}
-	rows, err := d.askIfGranted(Name{"mysql", "stats_meta"}, tidbStatistics, name.Schema, name.Table)
+
+	type statisticsRow struct {
+		Rows     string
+		Modified string
+		Analyzed string
+	}
+	rows, err := queryIfGranted[statisticsRow](d, Name{"mysql", "stats_meta"}, tidbStatistics, name.Schema, name.Table)
 	if len(rows) > 0 {
-		t.Rows, t.Modified, t.Analyzed = countOf(rows[0][0]), countOf(rows[0][1]), timeOf(rows[0][2])
+		t.Rows = countOf(rows[0].Rows)
+		t.Modified = countOf(rows[0].Modified)
+		t.Analyzed = timeOf(rows[0].Analyzed)
 	}
 	return t, err
 }

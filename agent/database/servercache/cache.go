@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // Server is a session with a server.
@@ -14,7 +15,7 @@ type Server interface {
 	// Ask runs one statement or Redis command and returns the result rows. A Redis array is one row. For
 	// TiKV, the arguments are an HTTP method, a path, and either the request body or a prefix that
 	// filters the response lines. The row then contains the status code and the body.
-	Ask(words ...string) ([][]string, error)
+	Ask(words ...string) (reply.Rows, error)
 	// Within sets one deadline, counted from now, for all subsequent requests.
 	Within(limit time.Duration) error
 }

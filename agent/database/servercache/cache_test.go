@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // innodb is a server with a buffer pool. Where chunk is 0 it changes at once, as newer
@@ -32,16 +33,16 @@ type innodb struct {
 
 func (s *innodb) Within(time.Duration) error { return nil }
 
-func (s *innodb) Ask(words ...string) ([][]string, error) {
+func (s *innodb) Ask(words ...string) (reply.Rows, error) {
 	sql := words[0]
 	s.asked = append(s.asked, sql)
 	row := func(name string, v any) []string { return []string{name, fmt.Sprint(v)} }
 	switch {
 	case strings.Contains(sql, "GLOBAL VARIABLES"):
-		return [][]string{
+		return reply.Of(
 			row("innodb_buffer_pool_size", s.size), row("innodb_buffer_pool_chunk_size", s.chunk), row("innodb_buffer_pool_instances", s.instances),
 			row("innodb_buffer_pool_size_max", s.most), row("innodb_page_size", 16384),
-		}, nil
+		), nil
 	case strings.Contains(sql, "GLOBAL STATUS"):
 		s.looks--
 		switch s.looks {
@@ -50,20 +51,20 @@ func (s *innodb) Ask(words ...string) ([][]string, error) {
 		case 0:
 			s.size, s.pool, s.says = s.to, s.to, "Completed resizing buffer pool at 261218  5:00:00."
 		}
-		return [][]string{
+		return reply.Of(
 			row("Innodb_buffer_pool_resize_status", s.says), row("Innodb_buffer_pool_pages_total", s.pool/16384), row("Innodb_buffer_pool_pages_free", s.free),
 			row("Innodb_pages_read", s.read), row("Innodb_pages_created", s.created),
-		}, nil
+		), nil
 	case strings.Contains(sql, "innodb_buffer_pool_size="):
 		_, text, _ := strings.Cut(sql, "size=")
 		n, err := strconv.ParseInt(text, 10, 64)
 		if err != nil || s.fail != nil {
-			return nil, errors.Join(err, s.fail)
+			return reply.Rows{}, errors.Join(err, s.fail)
 		}
 
 		s.later--
 		if s.later >= 0 {
-			return nil, errors.New("error: error 1221")
+			return reply.Rows{}, errors.New("error: error 1221")
 		}
 
 		s.to = n
@@ -73,7 +74,7 @@ func (s *innodb) Ask(words ...string) ([][]string, error) {
 		}
 
 		if s.looks > 0 {
-			return nil, errors.New("another resize is in progress")
+			return reply.Rows{}, errors.New("another resize is in progress")
 		}
 
 		s.looks = 5
@@ -81,7 +82,7 @@ func (s *innodb) Ask(words ...string) ([][]string, error) {
 			s.size = n
 		}
 	}
-	return nil, nil
+	return reply.Rows{}, nil
 }
 
 func TestABufferPoolIsSizedAndWaitedFor(t *testing.T) {
@@ -146,17 +147,17 @@ type documents struct{ size, used int64 }
 
 func (s *documents) Within(time.Duration) error { return nil }
 
-func (s *documents) Ask(words ...string) ([][]string, error) {
+func (s *documents) Ask(words ...string) (reply.Rows, error) {
 	if _, size, ok := strings.Cut(words[0], "cache_size="); ok {
 		n, err := strconv.ParseInt(strings.TrimSuffix(size, `M"}`), 10, 64)
 		s.size = n << 20
-		return nil, err
+		return reply.Rows{}, err
 	}
 	if len(words) != 3 { // getParameter of an allocator without any
-		return nil, errors.New("error 72")
+		return reply.Rows{}, errors.New("error 72")
 	}
 	s.used = max(s.used-(100<<20), 0)
-	return [][]string{{fmt.Sprint(s.size), fmt.Sprint(s.used)}}, nil
+	return reply.Of([]string{fmt.Sprint(s.size), fmt.Sprint(s.used)}), nil
 }
 
 func TestACacheOfWiredTigerIsEmptiedFirst(t *testing.T) {
@@ -214,23 +215,23 @@ type kv struct {
 
 func (s *kv) Within(time.Duration) error { return nil }
 
-func (s *kv) Ask(args ...string) ([][]string, error) {
+func (s *kv) Ask(args ...string) (reply.Rows, error) {
 	switch strings.Join(args[:2], " ") {
 	case "INFO replication":
-		return [][]string{{"role:" + s.role + "\r\n"}}, nil
+		return reply.Of([]string{"role:" + s.role + "\r\n"}), nil
 	case "CONFIG GET":
-		return nil, errors.New("NOPERM")
+		return reply.Rows{}, errors.New("NOPERM")
 	case "INFO memory":
-		return [][]string{{fmt.Sprintf("# Memory\r\nused_memory:%d\r\nmaxmemory_policy:%s\r\nmem_not_counted_for_evict:%d\r\nmaxmemory:%d\r\n",
-			s.used, s.policy, s.buffered, s.max)}}, nil
+		return reply.Of([]string{fmt.Sprintf("# Memory\r\nused_memory:%d\r\nmaxmemory_policy:%s\r\nmem_not_counted_for_evict:%d\r\nmaxmemory:%d\r\n",
+			s.used, s.policy, s.buffered, s.max)}), nil
 	case "INFO persistence":
-		return [][]string{{fmt.Sprintf("rdb_bgsave_in_progress:%d\r\n", s.saving)}}, nil
+		return reply.Of([]string{fmt.Sprintf("rdb_bgsave_in_progress:%d\r\n", s.saving)}), nil
 	case "CONFIG SET":
 		n, err := strconv.ParseInt(args[3], 10, 64)
 		s.max, s.used = n, min(s.used, n)
-		return [][]string{{"OK"}}, err
+		return reply.Of([]string{"OK"}), err
 	}
-	return [][]string{{"OK"}}, nil
+	return reply.Of([]string{"OK"}), nil
 }
 
 func TestRedisMaxmemory(t *testing.T) {
@@ -271,16 +272,16 @@ type observer struct{ limit, assigned int64 }
 
 func (s *observer) Within(time.Duration) error { return nil }
 
-func (s *observer) Ask(words ...string) ([][]string, error) {
+func (s *observer) Ask(words ...string) (reply.Rows, error) {
 	if strings.Contains(words[0], "V$OB_SERVERS") {
-		return [][]string{{"10.1.2.3", "2882", fmt.Sprint(s.limit), fmt.Sprint(s.limit - s.limit/8), fmt.Sprint(s.assigned)}}, nil
+		return reply.Of([]string{"10.1.2.3", "2882", fmt.Sprint(s.limit), fmt.Sprint(s.limit - s.limit/8), fmt.Sprint(s.assigned)}), nil
 	}
 	var mib int64
 	if _, err := fmt.Sscanf(words[0], "ALTER /* mooring */ SYSTEM SET memory_limit = '%dM' SERVER = '10.1.2.3:2882'", &mib); err != nil {
-		return nil, err
+		return reply.Rows{}, err
 	}
 	s.limit = mib << 20
-	return nil, nil
+	return reply.Rows{}, nil
 }
 
 func TestOneServerOfOceanBaseIsSized(t *testing.T) {
@@ -306,11 +307,11 @@ type tidb string
 
 func (tidb) Within(time.Duration) error { return nil }
 
-func (s tidb) Ask(...string) ([][]string, error) {
+func (s tidb) Ask(...string) (reply.Rows, error) {
 	if s == "" {
-		return nil, nil
+		return reply.Rows{}, nil
 	}
-	return [][]string{{"tidb_server_memory_limit", string(s)}}, nil
+	return reply.Of([]string{"tidb_server_memory_limit", string(s)}), nil
 }
 
 func TestLimitExceedsTiDBsMemoryLimit(t *testing.T) {

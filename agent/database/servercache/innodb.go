@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // readInnoDB reads the state of the buffer pool. In MySQL and older MariaDB, the size is a multiple of
@@ -59,17 +61,20 @@ func setInnoDB(s Server, bytes int64) error {
 
 // showValues returns the result of a SHOW statement as a map with lowercase names.
 func showValues(s Server, sql string) (map[string]string, error) {
-	rows, err := s.Ask(sql)
+	type variable struct {
+		Name  string
+		Value string
+	}
+	variables, err := reply.Query[variable](s, sql)
 	if err != nil {
 		return nil, err
 	}
-	out := make(map[string]string, len(rows))
-	for _, r := range rows {
-		if len(r) == 2 {
-			out[strings.ToLower(r[0])] = r[1]
-		}
+
+	values := make(map[string]string, len(variables))
+	for _, v := range variables {
+		values[strings.ToLower(v.Name)] = v.Value
 	}
-	return out, nil
+	return values, nil
 }
 
 // number parses a value. It returns 0 if the value is missing, invalid or negative.

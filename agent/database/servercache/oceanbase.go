@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strconv"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // oceanBase contains the memory settings of an OceanBase 4 server. memory_limit covers the tenants'
@@ -18,20 +19,28 @@ type oceanBase struct {
 }
 
 func queryOceanBase(s Server) (o oceanBase, err error) {
-	rows, err := s.Ask("SELECT /* mooring */ svr_ip, svr_port, memory_limit, mem_capacity, mem_assigned FROM oceanbase.V$OB_SERVERS")
+	type serverRow struct {
+		IP       string
+		Port     string
+		Limit    int64
+		Capacity int64
+		Assigned int64
+	}
+	servers, err := reply.Query[serverRow](s,
+		"SELECT /* mooring */ svr_ip, svr_port, memory_limit, mem_capacity, mem_assigned FROM oceanbase.V$OB_SERVERS")
 	if err != nil {
 		return o, err
 	}
-	if len(rows) != 1 || len(rows[0]) != 5 {
+	if len(servers) != 1 {
 		return o, errors.New("the server does not report its address in the cluster: log in to the sys tenant, as NAME@sys")
 	}
-	me := rows[0]
-	o.address = net.JoinHostPort(me[0], me[1])
-	for i, into := range []*int64{&o.limit, &o.capacity, &o.assigned} {
-		*into, err = strconv.ParseInt(me[2+i], 10, 64)
-		if err != nil {
-			return o, fmt.Errorf("the server's memory values are not numbers: %w", err)
-		}
+
+	me := servers[0]
+	o = oceanBase{
+		address:  net.JoinHostPort(me.IP, me.Port),
+		limit:    me.Limit,
+		capacity: me.Capacity,
+		assigned: me.Assigned,
 	}
 	if o.capacity <= 0 || o.limit < o.capacity {
 		return o, fmt.Errorf("the server reports a memory_limit of %d, of which tenants may use %d", o.limit, o.capacity)

@@ -2,8 +2,11 @@ package servercache
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // ErrUnlimited means that the cache has no maximum.
@@ -56,8 +59,8 @@ func evictionBlocker(s Server, policy string) (string, error) {
 	}
 	if replication["role"] == "slave" {
 		// The setting is on by default. An account should lack CONFIG GET, which also returns passwords.
-		own, err := s.Ask("CONFIG", "GET", "replica-ignore-maxmemory")
-		if err != nil || len(own) == 1 && len(own[0]) == 2 && own[0][1] == "yes" {
+		own, err := reply.QueryRow[[]string](s, "CONFIG", "GET", "replica-ignore-maxmemory")
+		if err != nil || slices.Contains(own, "yes") {
 			return "it is a replica and evicts only what its primary evicts: resize the primary first", nil
 		}
 	}
@@ -79,15 +82,13 @@ func setRedis(s Server, bytes int64) error {
 
 // info reads one section of INFO.
 func info(s Server, section string) (map[string]string, error) {
-	rows, err := s.Ask("INFO", section)
+	text, err := reply.QueryRow[string](s, "INFO", section)
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) != 1 || len(rows[0]) != 1 {
-		return nil, errors.New("the server did not answer INFO")
-	}
+
 	out := map[string]string{}
-	for line := range strings.Lines(rows[0][0]) {
+	for line := range strings.Lines(text) {
 		if k, v, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":"); ok {
 			out[k] = v
 		}

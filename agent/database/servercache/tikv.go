@@ -7,6 +7,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // tikvSize is a size in TiKV's configuration: a number of bytes, or a string such as "3686MiB"
@@ -31,15 +33,20 @@ func (s *tikvSize) UnmarshalJSON(b []byte) error {
 
 // requestStatus sends an HTTP request. It returns the response body even if the status is an error.
 func requestStatus(s Server, method, path, with string) (string, error) {
-	rows, err := s.Ask(method, path, with)
+	type httpResponse struct {
+		Status int
+		Body   string
+	}
+	response, err := reply.QueryRow[httpResponse](s, method, path, with)
 	if err != nil {
 		return "", err
 	}
-	code, body := rows[0][0], strings.TrimSpace(rows[0][1])
-	if code != "200" {
-		err = fmt.Errorf("the server answers %s %s with status %s: %.300q", method, path, code, body)
+
+	body := strings.TrimSpace(response.Body)
+	if response.Status != 200 {
+		return body, fmt.Errorf("the server answers %s %s with status %d: %.300q", method, path, response.Status, body)
 	}
-	return body, err
+	return body, nil
 }
 
 // readTiKV reads the state of the server's shared block cache.

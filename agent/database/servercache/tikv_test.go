@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // tikv is the status port of a server. An old one cannot be told to leave its configuration file
@@ -25,10 +26,10 @@ type tikv struct {
 
 func (s *tikv) Within(time.Duration) error { return nil }
 
-func (s *tikv) Ask(words ...string) ([][]string, error) {
+func (s *tikv) Ask(words ...string) (reply.Rows, error) {
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, httptest.NewRequest(words[0], words[1], strings.NewReader(words[2])))
-	return [][]string{{strconv.Itoa(w.Code), w.Body.String()}}, nil
+	return reply.Of([]string{strconv.Itoa(w.Code), w.Body.String()}), nil
 }
 
 func (s *tikv) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // UsableCPU returns the most millicores that a server can use. s is a session with its status port.
@@ -38,17 +39,22 @@ func ReadOwnLimit(s Server) (OwnLimit, error) {
 	if err := s.Within(queryTimeout); err != nil {
 		return OwnLimit{}, err
 	}
-	rows, err := s.Ask("SELECT /* mooring */ memory_limit, @@global.tidb_server_memory_limit " +
+
+	type limitRow struct {
+		Bytes   *int64
+		Setting string
+	}
+	limit, err := reply.QueryRow[limitRow](s, "SELECT /* mooring */ memory_limit, @@global.tidb_server_memory_limit "+
 		"FROM information_schema.memory_usage")
 	if err != nil {
 		return OwnLimit{}, err
 	}
-	if len(rows) != 1 || len(rows[0]) != 2 {
+	if limit.Bytes == nil {
 		return OwnLimit{}, errors.New("the server does not report its memory limit")
 	}
-	var own OwnLimit
-	own.Bytes, err = strconv.ParseInt(rows[0][0], 10, 64)
-	if share, ok := strings.CutSuffix(rows[0][1], "%"); ok && err == nil {
+
+	own := OwnLimit{Bytes: *limit.Bytes}
+	if share, ok := strings.CutSuffix(limit.Setting, "%"); ok {
 		own.Percent, err = strconv.ParseInt(share, 10, 8)
 	}
 	return own, err

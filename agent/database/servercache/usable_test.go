@@ -7,12 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // oneRow answers every request with the same row.
 type oneRow []string
 
-func (r oneRow) Ask(...string) ([][]string, error) { return [][]string{r}, nil }
+func (r oneRow) Ask(...string) (reply.Rows, error) { return reply.Of(r), nil }
 func (oneRow) Within(time.Duration) error          { return nil }
 
 func TestUsableCPU(t *testing.T) {

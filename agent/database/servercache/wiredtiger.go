@@ -3,34 +3,35 @@ package servercache
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // readWiredTiger reads the state of MongoDB's cache. Usage may exceed the size until the eviction
 // threads catch up.
 func readWiredTiger(s Server) (Cache, error) {
-	rows, err := s.Ask(`{"serverStatus": 1, "repl": 0, "metrics": 0, "locks": 0}`,
+	type cacheRow struct {
+		Bytes     *int64
+		UsedBytes *int64
+	}
+	cache, err := reply.QueryRow[cacheRow](s, `{"serverStatus": 1, "repl": 0, "metrics": 0, "locks": 0}`,
 		"wiredTiger/cache/maximum bytes configured", "wiredTiger/cache/bytes currently in the cache")
 	if err != nil {
 		return Cache{}, err
 	}
-	if len(rows) != 1 || len(rows[0]) != 2 || rows[0][0] == "" {
+	if cache.Bytes == nil {
 		return Cache{}, errors.New("the server has no WiredTiger cache")
 	}
-	c := Cache{Unit: 1 << 20}
-	c.Bytes, err = strconv.ParseInt(rows[0][0], 10, 64)
-	if err != nil || c.Bytes <= 0 {
-		return Cache{}, errors.New("the WiredTiger cache size is not a number")
+	if *cache.Bytes <= 0 || cache.UsedBytes == nil {
+		return Cache{}, errors.New("the size or the usage of the WiredTiger cache is not a number")
 	}
 
-	c.UsedBytes, err = strconv.ParseInt(rows[0][1], 10, 64)
-	if err != nil {
-		return Cache{}, errors.New("the WiredTiger cache usage is not a number")
+	c := Cache{
+		Bytes:     *cache.Bytes,
+		UsedBytes: *cache.UsedBytes,
+		Unit:      1 << 20,
 	}
-
-	// The allocator may retain more freed cache memory, but connections and queries use the same
-	// allocator. Counting its memory as cache would underestimate the server's needs.
 	c.TouchedBytes = min(c.UsedBytes, c.Bytes)
 	return c, nil
 }
@@ -54,8 +55,8 @@ func setWiredTiger(s Server, bytes int64) error {
 		return err
 	}
 	// Leave the parameter unchanged if it is already enabled or the server uses another allocator.
-	was, err := s.Ask(`{"getParameter": 1, "`+aggressiveDecommit+`": 1}`, aggressiveDecommit)
-	if err == nil && len(was) == 1 && len(was[0]) == 1 && was[0][0] == "0" {
+	was, err := reply.QueryRow[string](s, `{"getParameter": 1, "`+aggressiveDecommit+`": 1}`, aggressiveDecommit)
+	if err == nil && was == "0" {
 		if _, err := s.Ask(`{"setParameter": 1, "` + aggressiveDecommit + `": 1}`); err == nil {
 			defer func() { _, _ = s.Ask(`{"setParameter": 1, "` + aggressiveDecommit + `": 0}`) }()
 		}

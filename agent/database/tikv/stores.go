@@ -10,21 +10,16 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // timeout is less than the controller waits.
 const timeout = 2500 * time.Millisecond
-
-// asker is an active.Session.
-type asker interface {
-	Ask(words ...string) ([][]string, error)
-}
 
 // Read asks an instance of PD or TiDB. The reply has the reason if that fails.
 func Read(ctx context.Context, d activeprobe.LoginDialer, in *state.Instance) *agentpb.Stores {
@@ -43,7 +38,7 @@ func Read(ctx context.Context, d activeprobe.LoginDialer, in *state.Instance) *a
 	return summarize(all)
 }
 
-func connect(ctx context.Context, d activeprobe.LoginDialer, in *state.Instance) (_ *activeprobe.Session, read func(asker) ([]store, error), _ error) {
+func connect(ctx context.Context, d activeprobe.LoginDialer, in *state.Instance) (_ *activeprobe.Session, read func(reply.Querier) ([]store, error), _ error) {
 	if in.Engine == state.PD {
 		s, err := activeprobe.OpenStatus(ctx, d.ProcRoot, activeprobe.Target{Engine: in.Engine, PID: in.MainPID, Ports: in.Ports})
 		return s, fromPD, err
@@ -73,7 +68,7 @@ type label struct{ Key, Value string }
 
 var errMalformed = errors.New("the list of stores is malformed")
 
-func fromPD(s asker) ([]store, error) {
+func fromPD(s reply.Querier) ([]store, error) {
 	var listed struct{ Stores []store }
 	if err := get(s, "/pd/api/v1/stores", &listed); err != nil {
 		return nil, err
@@ -112,14 +107,18 @@ func unlistedRegions() (s store) {
 	return s
 }
 
-func get(s asker, path string, into any) error {
-	rows, err := s.Ask(http.MethodGet, path, "")
+func get(s reply.Querier, path string, into any) error {
+	type httpResponse struct {
+		Status int
+		Body   string
+	}
+	response, err := reply.QueryRow[httpResponse](s, http.MethodGet, path, "")
 	switch {
 	case err != nil:
 		return fmt.Errorf("PD does not answer plain HTTP: %w", err)
-	case rows[0][0] != strconv.Itoa(http.StatusOK):
-		return fmt.Errorf("PD answers with status %s", rows[0][0])
-	case json.Unmarshal([]byte(rows[0][1]), into) != nil:
+	case response.Status != http.StatusOK:
+		return fmt.Errorf("PD answers with status %d", response.Status)
+	case json.Unmarshal([]byte(response.Body), into) != nil:
 		return errMalformed
 	}
 	return nil
@@ -131,42 +130,37 @@ const (
 WHERE STATUS <> 'NORMAL' GROUP BY STORE_ID`
 )
 
-func fromTiDB(s asker) ([]store, error) {
-	rows, err := s.Ask(tidbStores)
+func fromTiDB(s reply.Querier) ([]store, error) {
+	type storeRow struct {
+		ID      uint64
+		Address string
+		State   string
+		Labels  []label
+	}
+	rows, err := reply.Query[storeRow](s, tidbStores)
 	if err != nil {
 		return nil, fmt.Errorf("read tikv_store_status: %w", err)
 	}
+
 	all := make([]store, len(rows))
 	for i, row := range rows {
-		if len(row) != 4 {
-			return nil, errMalformed
-		}
 		meta := &all[i].Meta
-		meta.Address, meta.State = row[1], row[2]
-
-		meta.ID, err = strconv.ParseUint(row[0], 10, 64)
-		if err != nil {
-			return nil, errMalformed
-		}
-
-		_ = json.Unmarshal([]byte(row[3]), &meta.Labels) // NULL without labels
+		meta.ID = row.ID
+		meta.Address = row.Address
+		meta.State = row.State
+		meta.Labels = row.Labels
 	}
 
-	rows, err = s.Ask(tidbPeers)
+	type peersRow struct {
+		Store uint64
+		Count int
+	}
+	late, err := reply.Query[peersRow](s, tidbPeers)
 	if err != nil {
 		return nil, fmt.Errorf("read tikv_region_peers: %w", err)
 	}
-
-	for _, row := range rows {
-		var id uint64
-		var peers int
-		if len(row) != 2 {
-			return nil, errMalformed
-		}
-		if _, err := fmt.Sscan(row[0]+" "+row[1], &id, &peers); err != nil {
-			return nil, errMalformed
-		}
-		addLatePeers(all, id, peers)
+	for _, peers := range late {
+		addLatePeers(all, peers.Store, peers.Count)
 	}
 	return all, nil
 }

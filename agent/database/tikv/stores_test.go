@@ -6,19 +6,21 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // replies has the rows for each path or statement.
 type replies map[string][][]string
 
-func (r replies) Ask(words ...string) ([][]string, error) {
+func (r replies) Ask(words ...string) (reply.Rows, error) {
 	if rows, ok := r[words[min(1, len(words)-1)]]; ok {
-		return rows, nil
+		return reply.Of(rows...), nil
 	}
-	return nil, errors.New("no reply")
+	return reply.Rows{}, errors.New("no reply")
 }
 
-func unhealthy(t *testing.T, read func(asker) ([]store, error), r replies) (all []string) {
+func unhealthy(t *testing.T, read func(reply.Querier) ([]store, error), r replies) (all []string) {
 	stores, err := read(r)
 	require.NoError(t, err)
 	summary := summarize(stores)

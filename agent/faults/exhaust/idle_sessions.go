@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 const (
@@ -26,9 +27,9 @@ const (
 
 // idleSessions is the part of a connection load that logs in, for a server whose limit counts only sessions.
 type idleSessions struct {
-	logIn func() (server, error)
+	logIn func() (reply.Querier, error)
 	// open keeps the garbage collector from closing the connections.
-	open             []server
+	open             []reply.Querier
 	started, refused time.Time
 }
 
@@ -42,7 +43,7 @@ func newIdleSessions(r change.LoadRule) (*idleSessions, error) {
 	dial := func(ctx context.Context, _ activeprobe.Target) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", r.Address.String())
 	}
-	logIn := func() (server, error) { return loan.OpenWith(context.Background(), dial) }
+	logIn := func() (reply.Querier, error) { return loan.OpenWith(context.Background(), dial) }
 	return &idleSessions{logIn: logIn, started: time.Now()}, nil
 }
 
@@ -71,12 +72,12 @@ func (s *idleSessions) add() (bool, error) {
 	return true, nil
 }
 
-func checkConnectionLimit(s server) error {
+func checkConnectionLimit(s reply.Querier) error {
 	unlimited, err := s.Ask("/* mooring */ SELECT 1 FROM DUAL WHERE @@max_connections = 0")
 	if err != nil {
 		return fmt.Errorf("read max_connections: %w", err)
 	}
-	if len(unlimited) > 0 {
+	if unlimited.Len() > 0 {
 		return errors.New("max_connections is 0, so TiDB would refuse no client: set a limit, or use net-refuse")
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // limitedServer admits a number of sessions, and then refuses them with an error.
@@ -18,18 +19,18 @@ type limitedServer struct {
 	unlimited bool
 }
 
-func (s *limitedServer) Ask(words ...string) ([][]string, error) {
+func (s *limitedServer) Ask(words ...string) (reply.Rows, error) {
 	if s.unlimited && strings.Contains(words[0], "max_connections") {
-		return [][]string{{"1"}}, nil
+		return reply.Of([]string{"1"}), nil
 	}
-	return nil, nil
+	return reply.Rows{}, nil
 }
 
 func (s *limitedServer) flood(t *testing.T, connections int) *connectionLoad {
 	counter, err := openCounter()
 	require.NoError(t, err)
 	t.Cleanup(func() { counter.Close() })
-	logIn := func() (server, error) {
+	logIn := func() (reply.Querier, error) {
 		if s.free == 0 {
 			return nil, &activeprobe.Failure{Reason: activeprobe.ReasonBusy, Detail: s.refusal}
 		}

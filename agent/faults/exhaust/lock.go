@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // lockPollInterval is the interval between queries for blocked sessions. The idle timeout is a second
@@ -17,11 +18,6 @@ const (
 	lockPollInterval = 500 * time.Millisecond
 	idleTimeout      = 10 * time.Second
 )
-
-// server is a database session that runs statements.
-type server interface {
-	Ask(words ...string) ([][]string, error)
-}
 
 // statement is a statement's text followed by its parameters.
 type statement []string
@@ -152,7 +148,7 @@ func (l *locker) work() error {
 }
 
 // lock acquires the lock and verifies that the session holds it.
-func (l *locker) lock(s server, with locking) error {
+func (l *locker) lock(s reply.Querier, with locking) error {
 	for _, stmt := range with.before {
 		if _, err := s.Ask(stmt...); err != nil {
 			return fmt.Errorf("prepare the session: %w", err)
@@ -163,7 +159,7 @@ func (l *locker) lock(s server, with locking) error {
 		if err != nil {
 			return l.denied(err)
 		}
-		if len(rows) > 0 {
+		if rows.Len() > 0 {
 			return fmt.Errorf("%q.%q is %s", l.rule.Schema, l.rule.Table, o.message)
 		}
 	}
@@ -179,27 +175,23 @@ func (l *locker) lock(s server, with locking) error {
 	if err != nil {
 		return fmt.Errorf("look at the lock: %w", err)
 	}
-	if len(held) != 1 {
+	if held.Len() != 1 {
 		return fmt.Errorf("the server accepted the statement but holds no lock on %q.%q: specify a table, not a view", l.rule.Schema, l.rule.Table)
 	}
 	return nil
 }
 
 // checkNoReplicas returns an error if replicas would also take the lock.
-func checkNoReplicas(s server, with locking) error {
+func checkNoReplicas(s reply.Querier, with locking) error {
 	if with.replicas == nil {
 		return nil
 	}
-	rows, err := s.Ask(with.replicas...)
+	names, err := reply.Query[string](s, with.replicas...)
 	if err != nil {
 		return fmt.Errorf("look for replicas: %w", err)
 	}
-	if len(rows) == 0 {
+	if len(names) == 0 {
 		return nil
-	}
-	var names []string
-	for _, r := range rows {
-		names = append(names, r[0])
 	}
 	return fmt.Errorf("the replicas of this server (%s) would also lock the table: block only writes, or choose a server without replicas", strings.Join(names, ", "))
 }
@@ -228,10 +220,10 @@ func (l *locker) denied(err error) error {
 }
 
 // watch counts blocked statements until the session ends or a replica appears.
-func (l *locker) watch(s server, with locking) error {
+func (l *locker) watch(s reply.Querier, with locking) error {
 	waiting := map[string]bool{}
 	for n := int64(1); ; time.Sleep(lockPollInterval) {
-		rows, err := s.Ask(with.waiting...)
+		sessions, err := reply.Query[string](s, with.waiting...)
 		if err != nil {
 			return fmt.Errorf("the session that held the lock has ended: %w", err)
 		}
@@ -241,9 +233,9 @@ func (l *locker) watch(s server, with locking) error {
 		// A session that is blocked in consecutive polls counts as one statement.
 		before := waiting
 		waiting = map[string]bool{}
-		for _, r := range rows {
-			waiting[r[0]] = true
-			if !before[r[0]] {
+		for _, session := range sessions {
+			waiting[session] = true
+			if !before[session] {
 				n++
 			}
 		}

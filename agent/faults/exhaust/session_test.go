@@ -17,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // account lends one login for every server, and notes when it was refused.
@@ -58,7 +59,7 @@ type scripted struct {
 	takes   time.Duration
 }
 
-func (s *scripted) Ask(words ...string) ([][]string, error) {
+func (s *scripted) Ask(words ...string) (reply.Rows, error) {
 	s.mu.Lock()
 	takes := s.takes
 	s.mu.Unlock()
@@ -69,15 +70,15 @@ func (s *scripted) Ask(words ...string) ([][]string, error) {
 	s.asked = append(s.asked, text)
 	for begins, err := range s.fails {
 		if strings.HasPrefix(text, begins) {
-			return nil, err
+			return reply.Rows{}, err
 		}
 	}
 	for begins, rows := range s.answers {
 		if strings.HasPrefix(text, begins) {
-			return rows, nil
+			return reply.Of(rows...), nil
 		}
 	}
-	return nil, nil
+	return reply.Rows{}, nil
 }
 
 func TestTableNamesCannotInjectSQL(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
 // catchUp limits how much lost time a session makes up for, so that it does not exceed the rate.
@@ -91,7 +92,7 @@ func (b *statementLoad) work() error {
 
 // runSession sends the statements of session i, evenly interleaved with the other sessions, until the
 // session ends. Error responses are counted and do not stop it.
-func (b *statementLoad) runSession(s server, stmt statement, i int) error {
+func (b *statementLoad) runSession(s reply.Querier, stmt statement, i int) error {
 	every := time.Duration(b.sessions) * time.Second / time.Duration(b.rate)
 	next := time.Now().Add(every * time.Duration(i) / time.Duration(b.sessions))
 	for ; ; next = next.Add(every) {
