@@ -52,8 +52,8 @@ spec:
             properties:
               allNamespaces:
                 description: |-
-                  allNamespaces extends Inspect, Audit, Fleet, Capacity and Loss to all namespaces. It is accepted only in the
-                  controller's namespace.
+                  allNamespaces extends Inspect, Audit, Fleet, Capacity, Loss and Nodes to all namespaces. It is accepted only in
+                  the controller's namespace.
                 type: boolean
               at:
                 description: |-
@@ -269,6 +269,7 @@ spec:
                 - Capacity
                 - Fit
                 - Loss
+                - Nodes
                 type: string
               windowSeconds:
                 description: windowSeconds is the length of that window. Defaults

@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QueryType is the command that a DiagnosticQuery serves.
 //
-// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Login;NUMA;Templates;Capacity;Fit;Loss
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Login;NUMA;Templates;Capacity;Fit;Loss;Nodes
 type QueryType string
 
 // Types of queries.
@@ -39,7 +39,18 @@ const (
 	QueryFit QueryType = "Fit"
 	// QueryLoss predicts what survives the loss of nodes.
 	QueryLoss QueryType = "Loss"
+	// QueryNodes has the nodes of the web UI, with their NUMA nodes and instances.
+	QueryNodes QueryType = "Nodes"
 )
+
+// CoversFleet reports whether a query can be for all namespaces. Its reply then has no texts, users or clients.
+func (t QueryType) CoversFleet() bool {
+	switch t {
+	case QueryInspect, QueryAudit, QueryFleet, QueryCapacity, QueryLoss, QueryNodes:
+		return true
+	}
+	return false
+}
 
 // DiagnosticQuery is a short-lived request of kubectl mooring for live data about the databases in its namespace.
 //
@@ -92,8 +103,8 @@ type DiagnosticQuerySpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	Digest string `json:"digest,omitempty"`
-	// allNamespaces extends Inspect, Audit, Fleet, Capacity and Loss to all namespaces. It is accepted only in the
-	// controller's namespace.
+	// allNamespaces extends Inspect, Audit, Fleet, Capacity, Loss and Nodes to all namespaces. It is accepted only in
+	// the controller's namespace.
 	// +optional
 	AllNamespaces bool `json:"allNamespaces,omitempty"`
 	// refresh makes Audit read the servers again. Otherwise their results can be a day old.

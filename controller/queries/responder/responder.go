@@ -151,16 +151,13 @@ func (r *Responder) reply(ctx context.Context, q *v1alpha1.DiagnosticQuery) (sea
 		}
 	}()
 	handle, namespace := r.Handlers[q.Spec.Type], q.Namespace
-	// For all namespaces, these have no texts, users or clients.
-	summary := q.Spec.Type == v1alpha1.QueryInspect || q.Spec.Type == v1alpha1.QueryAudit || q.Spec.Type == v1alpha1.QueryFleet ||
-		q.Spec.Type == v1alpha1.QueryCapacity || q.Spec.Type == v1alpha1.QueryLoss
 	switch {
 	case q.Generation > 1: // only permission to create grants access
 		return nil, errors.New("the query was changed after its creation: create a new one")
 	case handle == nil:
 		return nil, fmt.Errorf("the controller does not support queries of type %q: upgrade it", q.Spec.Type)
-	case q.Spec.AllNamespaces && (!summary || namespace != r.Namespace):
-		return nil, errors.New("spec.allNamespaces is accepted only for Inspect, Audit, Fleet, Capacity and Loss, " +
+	case q.Spec.AllNamespaces && (!q.Spec.Type.CoversFleet() || namespace != r.Namespace):
+		return nil, errors.New("spec.allNamespaces is accepted only for Inspect, Audit, Fleet, Capacity, Loss and Nodes, " +
 			"and only in the controller's namespace")
 	case q.Spec.AllNamespaces:
 		namespace = ""
