@@ -236,8 +236,8 @@ spec:
                     type: string
                 type: object
               refresh:
-                description: refresh makes Audit read the servers again. Otherwise
-                  their results can be a day old.
+                description: refresh makes Audit and Indexes read the servers again.
+                  Otherwise their results can be a day old.
                 type: boolean
               templates:
                 description: templates names the ChaosTemplates or built-in templates
@@ -256,6 +256,7 @@ spec:
                 - Diagnose
                 - Inspect
                 - Audit
+                - Indexes
                 - Incidents
                 - Fleet
                 - Period

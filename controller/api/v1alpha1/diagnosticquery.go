@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QueryType is the command that a DiagnosticQuery serves.
 //
-// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Login;NUMA;Templates;Capacity;Fit;Loss;Nodes
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Indexes;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Login;NUMA;Templates;Capacity;Fit;Loss;Nodes
 type QueryType string
 
 // Types of queries.
@@ -23,6 +23,8 @@ const (
 	QueryPlan QueryType = "Plan"
 	// QueryAudit is QueryInspect with the checks of settings, accounts, schemas, workload, backups and placement.
 	QueryAudit QueryType = "Audit"
+	// QueryIndexes has the index plan of each database.
+	QueryIndexes QueryType = "Indexes"
 	// QueryLogin has the grants that the account of a policy's active probe lacks.
 	QueryLogin QueryType = "Login"
 	// QueryNUMA has the NUMA nodes that instances run on. For one pod, it also has the cost of each migration.
@@ -107,7 +109,7 @@ type DiagnosticQuerySpec struct {
 	// the controller's namespace.
 	// +optional
 	AllNamespaces bool `json:"allNamespaces,omitempty"`
-	// refresh makes Audit read the servers again. Otherwise their results can be a day old.
+	// refresh makes Audit and Indexes read the servers again. Otherwise their results can be a day old.
 	// +optional
 	Refresh bool `json:"refresh,omitempty"`
 	// changesSince is the time from which Audit lists changes. Defaults to that of the previous inspection.
