@@ -251,6 +251,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	})
 	a.autoscale.Cgroups, a.autoscale.Pods = h.Cgroups(), a.sources.running
 	a.idle = autoscale.NewIdleVolumes(h)
+	a.loadTrends()
 	a.placement = placement.New(placement.Config{
 		Host: h, Snapshots: a.snapshots, Kubelet: a.kubelet, Writer: a.writer, Watcher: a.watcher, Log: log,
 		Runtime: a.runtime, RuntimeSync: a.runtimeSync, Capacity: a.capacity, Profiles: a.profiles,
@@ -339,7 +340,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.snapshots.Watch(ctx, a.inspections.Update)
 		a.inspections.Close()
 	})
-	wg.Go(func() { a.profiles.Run(ctx, a.log) })
+	wg.Go(func() { a.profiles.Run(ctx, a.log, a.trendFile().Save) })
 	wg.Go(func() { a.records.Run(ctx) })
 
 	a.discovery.Detach()

@@ -76,6 +76,7 @@ func TestCompatEveryStateFileHasAFixture(t *testing.T) {
 		"policy":     {"policy.json", "seen.json"},
 		"resize":     {"sizes.json", "caches.json", "resizes.json"},
 		"statement":  {"prepared.json"},
+		"trendfile":  {"trends"},
 		"writer":     {"untold.json"},
 	} {
 		for _, name := range names {

@@ -170,6 +170,7 @@ func (a *Agent) statusToPB(snap *state.Snapshot) *agentpb.StatusReply {
 			r.Instances[i].Recent.ShardLoad = explain.RecentShardLoad(in.Engine, steps, snap.Time)
 		}
 		r.Instances[i].Volumes = a.volumes.Of(in)
+		r.Instances[i].Profile = a.usageProfile(in)
 		if p, ok := a.trends.Last(snap.Instances[i].ID); ok {
 			r.Instances[i].Load = loadToPB(&p)
 		}

@@ -1,12 +1,15 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/capacity"
 	"github.com/mooring-dev/mooring/agent/resources/profile"
+	"github.com/mooring-dev/mooring/agent/resources/trendfile"
 )
 
 // Profile implements agentpb.AgentServer.
@@ -73,4 +76,52 @@ func (s *Server) Advise(_ context.Context, r *agentpb.AdviseRequest) (*agentpb.A
 		})
 	}
 	return reply, nil
+}
+
+func (a *Agent) trendFile() trendfile.File {
+	return trendfile.File{
+		StateDir: a.cfg.StateDir,
+		Book:     a.profiles.Book(),
+		Volumes:  &a.volumes,
+	}
+}
+
+func (a *Agent) loadTrends() {
+	err := a.trendFile().Load()
+	if err != nil {
+		a.log.Error("cannot load the saved trends", "component", "profile", "err", err)
+	}
+}
+
+// usageProfile returns nil for an instance that the agent only monitors.
+func (a *Agent) usageProfile(in *state.InstanceStatus) *agentpb.UsageProfile {
+	if in.MonitoredOnly() {
+		return nil
+	}
+
+	usage := a.profiles.Book().Usage(in.ID)
+	advice := cmp.Or(in.Advice, &state.Advice{})
+
+	reply := &agentpb.UsageProfile{
+		KnownHours:          int32(usage.KnownHours),
+		PeakMillicores:      usage.PeakMillicores,
+		PeakMemoryBytes:     usage.PeakMemoryBytes,
+		PeakWorkingSetBytes: usage.PeakWorkingSetBytes,
+		AdvisedMillicores:   advice.CPUMillicores,
+		AdvisedMemoryBytes:  advice.MemoryBytes,
+		Partner:             sanitizeUTF8(advice.Partner),
+		Complement:          advice.Complement,
+		LoadType:            string(usage.Load),
+	}
+
+	for _, day := range usage.Days {
+		reply.Days = append(reply.Days, &agentpb.UsageDay{
+			Day:           day.Number,
+			CpuMillicores: day.CPUMillicores,
+			MemoryBytes:   day.MemoryBytes,
+			VolumeBytes:   day.VolumeBytes,
+		})
+	}
+
+	return reply
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/resources/isolation"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
+	"github.com/mooring-dev/mooring/agent/resources/trendfile"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 	"github.com/mooring-dev/mooring/agent/statements/monitor"
 	"github.com/mooring-dev/mooring/agent/storage/history"
@@ -146,7 +147,7 @@ func removeSocket(socket string, w io.Writer) error {
 var ownFiles = []string{
 	"journal", "policy.json", "seen.json", "faults.json", capacity.ProfilesFile, collect.RefusedFile, placement.PinsFile,
 	resize.SizesFile, resize.CachesFile, resize.OperationsFile, placement.MovesFile, writer.PendingFile,
-	monitor.HandoverFile, collect.TickedFile, collect.IdentitiesFile, isolation.StateFile, "epoch", "lock",
+	monitor.HandoverFile, collect.TickedFile, collect.IdentitiesFile, isolation.StateFile, trendfile.Name, "epoch", "lock",
 }
 
 // isStateFile reports whether name is one of ownFiles, or a temporary or corrupted copy of one.
@@ -166,6 +167,8 @@ func storedData(e fs.DirEntry) string {
 		return ""
 	case name == capacity.ProfilesFile:
 		return "usage profiles"
+	case name == trendfile.Name:
+		return "usage trends"
 	case name == collect.IdentitiesFile:
 		return "instance IDs of the history"
 	case filepath.Ext(name) == ".jsonl":

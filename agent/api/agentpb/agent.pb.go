@@ -4446,6 +4446,8 @@ type Instance struct {
 	Isolation *Isolation `protobuf:"bytes,62,opt,name=isolation,proto3" json:"isolation,omitempty"`
 	// weekly_millicores is the p95 CPU usage in each hour of the week; empty with less than a week of data.
 	WeeklyMillicores []uint32 `protobuf:"varint,63,rep,packed,name=weekly_millicores,json=weeklyMillicores,proto3" json:"weekly_millicores,omitempty"`
+	// profile is absent for a gateway without a policy.
+	Profile *UsageProfile `protobuf:"bytes,310,opt,name=profile,proto3" json:"profile,omitempty"`
 	// Set if the declaration requests it.
 	Autoscale *Autoscale `protobuf:"bytes,65,opt,name=autoscale,proto3" json:"autoscale,omitempty"`
 	// cache_problem says that the server's cache has been reset or exceeds the memory limit.
@@ -4883,6 +4885,13 @@ func (x *Instance) GetIsolation() *Isolation {
 func (x *Instance) GetWeeklyMillicores() []uint32 {
 	if x != nil {
 		return x.WeeklyMillicores
+	}
+	return nil
+}
+
+func (x *Instance) GetProfile() *UsageProfile {
+	if x != nil {
+		return x.Profile
 	}
 	return nil
 }
@@ -5536,7 +5545,12 @@ type Volume struct {
 	// observed is the period that the forecast is based on.
 	Observed *durationpb.Duration `protobuf:"bytes,4,opt,name=observed,proto3" json:"observed,omitempty"`
 	// full_in is absent if usage does not grow, or the space lasts for more than a year.
-	FullIn        *durationpb.Duration `protobuf:"bytes,5,opt,name=full_in,json=fullIn,proto3" json:"full_in,omitempty"`
+	FullIn    *durationpb.Duration `protobuf:"bytes,5,opt,name=full_in,json=fullIn,proto3" json:"full_in,omitempty"`
+	UsedBytes int64                `protobuf:"varint,6,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
+	// path is the directory in the instance's container.
+	Path string `protobuf:"bytes,7,opt,name=path,proto3" json:"path,omitempty"`
+	// device and size_bytes identify the file system on its node.
+	Device        uint64 `protobuf:"varint,8,opt,name=device,proto3" json:"device,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5604,6 +5618,27 @@ func (x *Volume) GetFullIn() *durationpb.Duration {
 		return x.FullIn
 	}
 	return nil
+}
+
+func (x *Volume) GetUsedBytes() int64 {
+	if x != nil {
+		return x.UsedBytes
+	}
+	return 0
+}
+
+func (x *Volume) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *Volume) GetDevice() uint64 {
+	if x != nil {
+		return x.Device
+	}
+	return 0
 }
 
 // TLSText reports whether the agent reads the text inside an instance's TLS connections.
@@ -14056,7 +14091,7 @@ var File_agent_proto protoreflect.FileDescriptor
 
 const file_agent_proto_rawDesc = "" +
 	"\n" +
-	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\rindexes.proto\x1a\x10inspection.proto\x1a\vlogin.proto\"\xff\x06\n" +
+	"\vagent.proto\x12\x10mooring.agent.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\rindexes.proto\x1a\x10inspection.proto\x1a\vlogin.proto\x1a\vusage.proto\"\xff\x06\n" +
 	"\fApplyRequest\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12;\n" +
@@ -14444,7 +14479,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05after\x18\x06 \x01(\v2 .mooring.agent.v1.StatementTimesR\x05after\"j\n" +
 	"\x0eStatementTimes\x12+\n" +
 	"\x03p50\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03p50\x12+\n" +
-	"\x03p99\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03p99\"\xd8\x12\n" +
+	"\x03p99\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03p99\"\x93\x13\n" +
 	"\bInstance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -14511,6 +14546,7 @@ const file_agent_proto_rawDesc = "" +
 	"\balerting\x18Q \x01(\v2\x1a.mooring.agent.v1.AlertingR\balerting\x129\n" +
 	"\tisolation\x18> \x01(\v2\x1b.mooring.agent.v1.IsolationR\tisolation\x12+\n" +
 	"\x11weekly_millicores\x18? \x03(\rR\x10weeklyMillicores\x129\n" +
+	"\aprofile\x18\xb6\x02 \x01(\v2\x1e.mooring.agent.v1.UsageProfileR\aprofile\x129\n" +
 	"\tautoscale\x18A \x01(\v2\x1b.mooring.agent.v1.AutoscaleR\tautoscale\x12$\n" +
 	"\rcache_problem\x18\xc3\x01 \x01(\tR\fcacheProblem\x12&\n" +
 	"\x0ebackup_running\x18\x84\x02 \x01(\bR\rbackupRunning\x12=\n" +
@@ -14576,14 +14612,18 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"call_share\x18\x04 \x01(\x02R\tcallShare\x125\n" +
 	"\x17copies_calls_per_second\x18\x05 \x01(\x02R\x14copiesCallsPerSecond\x12%\n" +
-	"\x0eformer_primary\x18\x14 \x01(\fR\rformerPrimary\"\xd9\x01\n" +
+	"\x0eformer_primary\x18\x14 \x01(\fR\rformerPrimary\"\xa4\x02\n" +
 	"\x06Volume\x12\x1c\n" +
 	"\tdirectory\x18\x01 \x01(\tR\tdirectory\x12\x1d\n" +
 	"\n" +
 	"size_bytes\x18\x02 \x01(\x03R\tsizeBytes\x12'\n" +
 	"\x0favailable_bytes\x18\x03 \x01(\x03R\x0eavailableBytes\x125\n" +
 	"\bobserved\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\bobserved\x122\n" +
-	"\afull_in\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x06fullIn\"\x82\x01\n" +
+	"\afull_in\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x06fullIn\x12\x1d\n" +
+	"\n" +
+	"used_bytes\x18\x06 \x01(\x03R\tusedBytes\x12\x12\n" +
+	"\x04path\x18\a \x01(\tR\x04path\x12\x16\n" +
+	"\x06device\x18\b \x01(\x04R\x06device\"\x82\x01\n" +
 	"\aTLSText\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x16\n" +
 	"\x06detail\x18\x02 \x01(\tR\x06detail\x12\x14\n" +
@@ -15622,10 +15662,11 @@ var file_agent_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),   // 170: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil), // 171: google.protobuf.Timestamp
 	(*InspectionPolicy)(nil),      // 172: mooring.agent.v1.InspectionPolicy
-	(*CheckLoginRequest)(nil),     // 173: mooring.agent.v1.CheckLoginRequest
-	(*IndexWorkloadRequest)(nil),  // 174: mooring.agent.v1.IndexWorkloadRequest
-	(*CheckLoginReply)(nil),       // 175: mooring.agent.v1.CheckLoginReply
-	(*IndexWorkloadReply)(nil),    // 176: mooring.agent.v1.IndexWorkloadReply
+	(*UsageProfile)(nil),          // 173: mooring.agent.v1.UsageProfile
+	(*CheckLoginRequest)(nil),     // 174: mooring.agent.v1.CheckLoginRequest
+	(*IndexWorkloadRequest)(nil),  // 175: mooring.agent.v1.IndexWorkloadRequest
+	(*CheckLoginReply)(nil),       // 176: mooring.agent.v1.CheckLoginReply
+	(*IndexWorkloadReply)(nil),    // 177: mooring.agent.v1.IndexWorkloadReply
 }
 var file_agent_proto_depIdxs = []int32{
 	31,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -15739,263 +15780,264 @@ var file_agent_proto_depIdxs = []int32{
 	111, // 108: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
 	114, // 109: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
 	9,   // 110: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
-	34,  // 111: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
-	63,  // 112: mooring.agent.v1.Instance.configured:type_name -> mooring.agent.v1.Configured
-	51,  // 113: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
-	170, // 114: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	170, // 115: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	170, // 116: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
-	152, // 117: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
-	170, // 118: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
-	56,  // 119: mooring.agent.v1.Recent.shard_load:type_name -> mooring.agent.v1.ShardLoad
-	156, // 120: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
-	56,  // 121: mooring.agent.v1.ShardComparison.median:type_name -> mooring.agent.v1.ShardLoad
-	170, // 122: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
-	170, // 123: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
-	170, // 124: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	170, // 125: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	67,  // 126: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	66,  // 127: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
-	61,  // 128: mooring.agent.v1.Active.durability:type_name -> mooring.agent.v1.Durability
-	62,  // 129: mooring.agent.v1.Durability.standbys:type_name -> mooring.agent.v1.Standby
-	65,  // 130: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
-	171, // 131: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	170, // 132: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	157, // 133: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	170, // 134: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	170, // 135: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	152, // 136: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
-	69,  // 137: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 138: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	170, // 139: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	170, // 140: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	170, // 141: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	170, // 142: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	170, // 143: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	170, // 144: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	170, // 145: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	170, // 146: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	158, // 147: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	71,  // 148: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	170, // 149: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	170, // 150: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	70,  // 151: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	171, // 152: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	71,  // 153: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	69,  // 154: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 155: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
-	171, // 156: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
-	81,  // 157: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
-	82,  // 158: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
-	84,  // 159: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
-	170, // 160: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
-	79,  // 161: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	170, // 162: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
-	80,  // 163: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
-	170, // 164: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
-	170, // 165: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
-	171, // 166: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
-	83,  // 167: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
-	81,  // 168: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
-	171, // 169: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	170, // 170: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	170, // 171: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	170, // 172: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	69,  // 173: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	171, // 174: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	159, // 175: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
-	170, // 176: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	170, // 177: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	160, // 178: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	170, // 179: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	161, // 180: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	171, // 181: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	171, // 182: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	171, // 183: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	171, // 184: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	170, // 185: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	93,  // 186: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	162, // 187: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	171, // 188: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	94,  // 189: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	97,  // 190: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	101, // 191: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	170, // 192: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	170, // 193: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	103, // 194: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	163, // 195: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	170, // 196: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	164, // 197: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	104, // 198: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	104, // 199: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	105, // 200: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	100, // 201: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	152, // 202: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
-	70,  // 203: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
-	98,  // 204: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
-	79,  // 205: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
-	171, // 206: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
-	170, // 207: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
-	170, // 208: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
-	99,  // 209: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
-	170, // 210: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
-	170, // 211: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
-	170, // 212: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	165, // 213: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	170, // 214: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	102, // 215: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	69,  // 216: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 217: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	166, // 218: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	101, // 219: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	170, // 220: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	102, // 221: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	170, // 222: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	170, // 223: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	171, // 224: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	171, // 225: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	170, // 226: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	108, // 227: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	121, // 228: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
-	112, // 229: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
-	171, // 230: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	171, // 231: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	82,  // 232: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
-	109, // 233: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
-	110, // 234: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
-	171, // 235: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
-	108, // 236: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
-	112, // 237: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
-	170, // 238: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
-	115, // 239: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
-	170, // 240: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
-	171, // 241: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
-	171, // 242: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
-	107, // 243: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
-	147, // 244: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	123, // 245: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
-	96,  // 246: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
-	96,  // 247: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
-	119, // 248: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
-	84,  // 249: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
-	118, // 250: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
-	79,  // 251: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	74,  // 252: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
-	170, // 253: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
-	170, // 254: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
-	120, // 255: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
-	171, // 256: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
-	108, // 257: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
-	82,  // 258: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
-	171, // 259: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
-	171, // 260: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
-	171, // 261: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
-	170, // 262: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
-	69,  // 263: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 264: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 265: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
-	171, // 266: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	126, // 267: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	127, // 268: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	130, // 269: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	170, // 270: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	171, // 271: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	171, // 272: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	135, // 273: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	134, // 274: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	133, // 275: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	171, // 276: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	171, // 277: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	170, // 278: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
-	170, // 279: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
-	101, // 280: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
-	103, // 281: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
-	140, // 282: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
-	143, // 283: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
-	143, // 284: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
-	170, // 285: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
-	170, // 286: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
-	108, // 287: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
-	142, // 288: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
-	170, // 289: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
-	170, // 290: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
-	170, // 291: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
-	171, // 292: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	147, // 293: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	108, // 294: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	146, // 295: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	60,  // 296: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	139, // 297: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
-	64,  // 298: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
-	145, // 299: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
-	171, // 300: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	171, // 301: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	171, // 302: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	170, // 303: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	170, // 304: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	170, // 305: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	167, // 306: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	170, // 307: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	168, // 308: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	105, // 309: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	152, // 310: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	148, // 311: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	170, // 312: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	69,  // 313: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 314: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 315: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
-	170, // 316: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	149, // 317: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	170, // 318: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	169, // 319: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	26,  // 320: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
-	57,  // 321: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
-	170, // 322: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	170, // 323: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	170, // 324: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	1,   // 325: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	37,  // 326: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	38,  // 327: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	39,  // 328: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	95,  // 329: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	106, // 330: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	77,  // 331: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
-	124, // 332: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	128, // 333: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	131, // 334: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	138, // 335: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	116, // 336: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
-	85,  // 337: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	173, // 338: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
-	136, // 339: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	150, // 340: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	4,   // 341: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
-	174, // 342: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
-	54,  // 343: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
-	18,  // 344: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	41,  // 345: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	41,  // 346: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	40,  // 347: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	96,  // 348: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	107, // 349: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	78,  // 350: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	125, // 351: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	129, // 352: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	132, // 353: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	144, // 354: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	117, // 355: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	86,  // 356: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	175, // 357: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
-	137, // 358: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	151, // 359: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	5,   // 360: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
-	176, // 361: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
-	55,  // 362: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
-	344, // [344:363] is the sub-list for method output_type
-	325, // [325:344] is the sub-list for method input_type
-	325, // [325:325] is the sub-list for extension type_name
-	325, // [325:325] is the sub-list for extension extendee
-	0,   // [0:325] is the sub-list for field type_name
+	173, // 111: mooring.agent.v1.Instance.profile:type_name -> mooring.agent.v1.UsageProfile
+	34,  // 112: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
+	63,  // 113: mooring.agent.v1.Instance.configured:type_name -> mooring.agent.v1.Configured
+	51,  // 114: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
+	170, // 115: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	170, // 116: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	170, // 117: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
+	152, // 118: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
+	170, // 119: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
+	56,  // 120: mooring.agent.v1.Recent.shard_load:type_name -> mooring.agent.v1.ShardLoad
+	156, // 121: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
+	56,  // 122: mooring.agent.v1.ShardComparison.median:type_name -> mooring.agent.v1.ShardLoad
+	170, // 123: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
+	170, // 124: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
+	170, // 125: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	170, // 126: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	67,  // 127: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	66,  // 128: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
+	61,  // 129: mooring.agent.v1.Active.durability:type_name -> mooring.agent.v1.Durability
+	62,  // 130: mooring.agent.v1.Durability.standbys:type_name -> mooring.agent.v1.Standby
+	65,  // 131: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
+	171, // 132: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	170, // 133: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	157, // 134: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	170, // 135: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	170, // 136: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	152, // 137: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	69,  // 138: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 139: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	170, // 140: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	170, // 141: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	170, // 142: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	170, // 143: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	170, // 144: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	170, // 145: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	170, // 146: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	170, // 147: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	158, // 148: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	71,  // 149: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	170, // 150: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	170, // 151: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	70,  // 152: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
+	171, // 153: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	71,  // 154: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	69,  // 155: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 156: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	171, // 157: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	81,  // 158: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
+	82,  // 159: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
+	84,  // 160: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
+	170, // 161: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	79,  // 162: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	170, // 163: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
+	80,  // 164: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
+	170, // 165: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	170, // 166: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	171, // 167: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	83,  // 168: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
+	81,  // 169: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
+	171, // 170: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	170, // 171: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	170, // 172: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	170, // 173: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	69,  // 174: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
+	171, // 175: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	159, // 176: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
+	170, // 177: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	170, // 178: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	160, // 179: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	170, // 180: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	161, // 181: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	171, // 182: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	171, // 183: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	171, // 184: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	171, // 185: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	170, // 186: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	93,  // 187: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	162, // 188: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	171, // 189: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	94,  // 190: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	97,  // 191: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	101, // 192: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	170, // 193: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	170, // 194: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	103, // 195: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	163, // 196: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	170, // 197: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	164, // 198: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	104, // 199: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	104, // 200: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	105, // 201: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	100, // 202: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
+	152, // 203: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	70,  // 204: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
+	98,  // 205: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
+	79,  // 206: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
+	171, // 207: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
+	170, // 208: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
+	170, // 209: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
+	99,  // 210: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
+	170, // 211: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
+	170, // 212: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
+	170, // 213: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	165, // 214: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	170, // 215: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	102, // 216: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	69,  // 217: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 218: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
+	166, // 219: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	101, // 220: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	170, // 221: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	102, // 222: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	170, // 223: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	170, // 224: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	171, // 225: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	171, // 226: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	170, // 227: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	108, // 228: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	121, // 229: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
+	112, // 230: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
+	171, // 231: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	171, // 232: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	82,  // 233: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
+	109, // 234: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
+	110, // 235: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
+	171, // 236: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
+	108, // 237: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
+	112, // 238: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
+	170, // 239: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	115, // 240: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
+	170, // 241: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	171, // 242: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	171, // 243: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
+	107, // 244: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	147, // 245: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	123, // 246: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	96,  // 247: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	96,  // 248: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
+	119, // 249: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
+	84,  // 250: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
+	118, // 251: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
+	79,  // 252: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	74,  // 253: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
+	170, // 254: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
+	170, // 255: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
+	120, // 256: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
+	171, // 257: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
+	108, // 258: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
+	82,  // 259: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
+	171, // 260: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
+	171, // 261: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
+	171, // 262: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
+	170, // 263: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	69,  // 264: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 265: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 266: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
+	171, // 267: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	126, // 268: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	127, // 269: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	130, // 270: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	170, // 271: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	171, // 272: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	171, // 273: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	135, // 274: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	134, // 275: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	133, // 276: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	171, // 277: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	171, // 278: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	170, // 279: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
+	170, // 280: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	101, // 281: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	103, // 282: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	140, // 283: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	143, // 284: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	143, // 285: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	170, // 286: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	170, // 287: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	108, // 288: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	142, // 289: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
+	170, // 290: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
+	170, // 291: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
+	170, // 292: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	171, // 293: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	147, // 294: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	108, // 295: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	146, // 296: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	60,  // 297: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	139, // 298: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	64,  // 299: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
+	145, // 300: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
+	171, // 301: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	171, // 302: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	171, // 303: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	170, // 304: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	170, // 305: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	170, // 306: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	167, // 307: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	170, // 308: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	168, // 309: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	105, // 310: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	152, // 311: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	148, // 312: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	170, // 313: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	69,  // 314: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 315: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	170, // 316: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
+	170, // 317: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	149, // 318: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	170, // 319: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	169, // 320: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	26,  // 321: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
+	57,  // 322: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
+	170, // 323: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	170, // 324: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	170, // 325: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	1,   // 326: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	37,  // 327: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	38,  // 328: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	39,  // 329: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	95,  // 330: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	106, // 331: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	77,  // 332: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	124, // 333: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	128, // 334: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	131, // 335: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	138, // 336: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	116, // 337: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	85,  // 338: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	174, // 339: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
+	136, // 340: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	150, // 341: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	4,   // 342: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
+	175, // 343: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
+	54,  // 344: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
+	18,  // 345: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	41,  // 346: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	41,  // 347: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	40,  // 348: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	96,  // 349: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	107, // 350: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	78,  // 351: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	125, // 352: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	129, // 353: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	132, // 354: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	144, // 355: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	117, // 356: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	86,  // 357: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	176, // 358: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
+	137, // 359: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	151, // 360: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	5,   // 361: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
+	177, // 362: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
+	55,  // 363: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
+	345, // [345:364] is the sub-list for method output_type
+	326, // [326:345] is the sub-list for method input_type
+	326, // [326:326] is the sub-list for extension type_name
+	326, // [326:326] is the sub-list for extension extendee
+	0,   // [0:326] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -16006,6 +16048,7 @@ func file_agent_proto_init() {
 	file_indexes_proto_init()
 	file_inspection_proto_init()
 	file_login_proto_init()
+	file_usage_proto_init()
 	file_agent_proto_msgTypes[0].OneofWrappers = []any{
 		(*ApplyRequest_Placement)(nil),
 		(*ApplyRequest_Size)(nil),

@@ -4,7 +4,7 @@
 // Leaf packages do not import it. Package agent converts the snapshot to these messages.
 package agentpb
 
-//go:generate protoc --plugin=protoc-gen-go=../../../bin/protoc-gen-go --plugin=protoc-gen-go-grpc=../../../bin/protoc-gen-go-grpc --go_out=. --go_opt=paths=source_relative --go-grpc_out=. --go-grpc_opt=paths=source_relative agent.proto indexes.proto inspection.proto login.proto plans.proto records.proto
+//go:generate protoc --plugin=protoc-gen-go=../../../bin/protoc-gen-go --plugin=protoc-gen-go-grpc=../../../bin/protoc-gen-go-grpc --go_out=. --go_opt=paths=source_relative --go-grpc_out=. --go-grpc_opt=paths=source_relative agent.proto indexes.proto inspection.proto login.proto plans.proto records.proto usage.proto
 
 // Version is the protocol version. Increase it when a client and an agent of different releases could
 // misunderstand each other. A new field that old peers may ignore needs no new version.

@@ -138,6 +138,8 @@ type Directory struct {
 	// Inodes is 0 on a file system that allocates inodes dynamically.
 	Inodes     int64 `json:"inodes"`
 	FreeInodes int64 `json:"freeInodes"`
+	// Device and SizeBytes identify the file system on its node. A directory with a quota has the size of that.
+	Device uint64 `json:"-"`
 	// Contents is the disk usage of the directory itself. It is nil until the first scan completes.
 	Contents *Contents `json:"contents,omitempty"`
 }

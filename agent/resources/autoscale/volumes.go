@@ -2,12 +2,16 @@ package autoscale
 
 import (
 	"cmp"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/forecast"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/resources/sizing"
 )
@@ -19,7 +23,7 @@ const dataDirectory = "data"
 // value is ready for concurrent use.
 type Volumes struct {
 	mu sync.Mutex
-	// known is by instance and directory. It outlasts a survey that is late or incomplete.
+	// known is by instance and directory. It outlasts a survey that is late or incomplete, and a restart of the server.
 	known map[string]map[string]*volume
 }
 
@@ -37,8 +41,9 @@ type volume struct {
 func (v *Volumes) Add(next *state.Snapshot) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	before := v.known
-	v.known = map[string]map[string]*volume{}
+
+	v.forget(next.Time)
+
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		survey := surveyOf(in)
@@ -46,7 +51,6 @@ func (v *Volumes) Add(next *state.Snapshot) {
 			continue
 		}
 
-		v.known[in.ID] = before[in.ID]
 		if v.known[in.ID] == nil {
 			v.known[in.ID] = map[string]*volume{}
 		}
@@ -69,6 +73,56 @@ func (v *Volumes) Add(next *state.Snapshot) {
 	}
 }
 
+// forget drops the volumes that have had no survey for hours.
+func (v *Volumes) forget(now time.Time) {
+	if v.known == nil {
+		v.known = map[string]map[string]*volume{}
+	}
+
+	for id, directories := range v.known {
+		maps.DeleteFunc(directories, func(_ string, t *volume) bool {
+			return t.forecast.Expired(now) && now.Sub(t.surveyed) > maxAge
+		})
+
+		if len(directories) == 0 {
+			delete(v.known, id)
+		}
+	}
+}
+
+// VolumePoints has the recent usage of an instance's directories, by name.
+type VolumePoints map[string][]forecast.Point
+
+// Points returns the measurements of all instances, by ID.
+func (v *Volumes) Points() map[string]VolumePoints {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	all := map[string]VolumePoints{}
+	for id, directories := range v.known {
+		all[id] = VolumePoints{}
+		for name, t := range directories {
+			all[id][name] = slices.Clone(t.forecast.Used)
+		}
+	}
+
+	return all
+}
+
+// Restore continues the forecasts from a result of Points.
+func (v *Volumes) Restore(all map[string]VolumePoints) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	v.known = map[string]map[string]*volume{}
+	for id, directories := range all {
+		v.known[id] = map[string]*volume{}
+		for name, points := range directories {
+			v.known[id][name] = &volume{forecast: sizing.Forecast{Used: points}}
+		}
+	}
+}
+
 // report sets the wanted size of the data volume. t may be nil.
 func (t *volume) report(a *state.Autoscale, now time.Time) {
 	switch {
@@ -85,7 +139,10 @@ func (t *volume) add(at time.Time, d state.Directory) {
 	t.demand, t.fullAt = t.forecast.Add(at, d)
 	t.surveyed, t.result = at, &agentpb.Volume{
 		Directory: d.Name, SizeBytes: d.SizeBytes, AvailableBytes: d.AvailableBytes,
-		Observed: durationpb.New(at.Sub(t.forecast.Start())),
+		Observed:  durationpb.New(at.Sub(t.forecast.Start())),
+		UsedBytes: d.UsedBytes,
+		Path:      strings.ToValidUTF8(d.Path, "?"),
+		Device:    d.Device,
 	}
 	if !t.fullAt.IsZero() {
 		t.result.FullIn = durationpb.New(t.fullAt.Sub(at))

@@ -69,8 +69,9 @@ func (p *Profiles) Book() *profile.Book { return p.book }
 // Notes describes a failure to load the profiles.
 func (p *Profiles) Notes() []string { return p.note }
 
-// Run saves the profiles every few minutes and when ctx ends. It logs only the first of consecutive failures.
-func (p *Profiles) Run(ctx context.Context, log *slog.Logger) {
+// Run saves the profiles every few minutes and when ctx ends, together with the files that depend on them. It logs only
+// the first of consecutive failures.
+func (p *Profiles) Run(ctx context.Context, log *slog.Logger, saveMore ...func() error) {
 	t := time.NewTicker(profileSaveInterval)
 	defer t.Stop()
 	for failed := false; ; {
@@ -78,7 +79,12 @@ func (p *Profiles) Run(ctx context.Context, log *slog.Logger) {
 		case <-ctx.Done():
 		case <-t.C:
 		}
+
 		err := p.Save()
+		for _, save := range saveMore {
+			err = errors.Join(err, save())
+		}
+
 		if err != nil && !failed {
 			log.Warn("cannot save the profiles", "component", "profile", "err", err)
 		}

@@ -30,6 +30,7 @@ type counterSample struct {
 	mainPID int
 	// Cumulative counters. A negative value means unknown.
 	cpu, io, statements float64
+	work                Work
 }
 
 // entry is the profile and sampling state of one instance.
@@ -46,6 +47,11 @@ type entry struct {
 	lastMinuteQuiet bool
 	// cache is the latest sizing.CacheSize.
 	cache int64
+	// days is sorted by date. See days.go.
+	days   []Day
+	hourly hourlyMean
+	// faulted is the last time that a fault was active.
+	faulted time.Time
 }
 
 // recentlyReplica reports whether the instance was a replica at any time in the last week. A replica must be
@@ -87,6 +93,9 @@ func (b *Book) Add(s *state.Snapshot) {
 			}
 			e = &entry{seen: s.Time}
 			b.entries[in.ID] = e
+		}
+		if hasActiveFault(s, in.ID) {
+			e.faulted = s.Time
 		}
 		if isReplica(in) {
 			e.followed = s.Time
@@ -140,6 +149,13 @@ func (e *entry) sample(s *state.Snapshot, in *state.InstanceStatus) {
 	e.add(s.Time, &values)
 	e.cpu = e.curve()
 	e.lastMinuteQuiet = values[CPU] >= 0 && e.quiet(values[CPU])
+
+	var work Work
+	if values[Statements] >= 0 {
+		work = e.last.work.since(old.work, since)
+	}
+
+	e.addToDay(s, in, &values, work)
 }
 
 // readCounters reads the counters of an instance.
@@ -155,6 +171,7 @@ func readCounters(at time.Time, in *state.InstanceStatus) counterSample {
 		}
 	}
 	if in.Statements != nil {
+		l.work = workOf(in)
 		l.statements = 0
 		for _, o := range in.Operations {
 			if o.Name != "auth" {

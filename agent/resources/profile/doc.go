@@ -9,6 +9,8 @@
 // Profiles do not show bursts that are shorter than a minute. They exclude minutes in which the instance
 // had an active fault or restarted.
 //
+// A Book also keeps the peaks of each of the last days, from which the controller builds the trend of a shard.
+//
 // # Advice
 //
 // The rules are the autoscaler's. CPU is raised based on the busiest hour, and lowered based on the busiest

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/forecast"
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
@@ -13,41 +14,47 @@ const (
 	// These match the alert DBDiskSpace.
 	trendPeriod, fullWithin, fillingFor = 6 * time.Hour, 24 * time.Hour, 30 * time.Minute
 	// minFreePercent is twice the threshold of the alert DBDiskNearlyFull.
-	minFreePercent        = 10
-	minTrend, maxForecast = 5 * time.Minute, 365 * 24 * time.Hour
+	minFreePercent = 10
+	// minRatePeriod keeps a short bulk load from expanding a volume.
+	minRatePeriod = 2 * time.Hour
 
 	unknownRate = "; the growth rate is not known yet"
 )
 
 // Forecast predicts when a file system will be full. The zero value has no measurements.
 type Forecast struct {
-	// used has one point per minute. Unlike free space, it does not jump when the volume is expanded.
-	used []point
+	// Used has one point per minute. Unlike free space, it does not jump when the volume is expanded.
+	Used []forecast.Point
 	// fillingSince is when the alert's condition became true, or zero.
 	fillingSince time.Time
 }
 
-type point struct {
-	at    time.Time
-	bytes float64
-}
-
 // Add records a measurement. It returns the size that the file system needs, and when it will be full, if that is known.
 func (f *Forecast) Add(now time.Time, d state.Directory) (_ state.Demand, fullAt time.Time) {
-	f.used = slices.DeleteFunc(f.used, func(p point) bool { return now.Sub(p.at) > trendPeriod })
-	if n := len(f.used); n == 0 || now.Sub(f.used[n-1].at) >= time.Minute {
-		f.used = append(f.used, point{now, float64(d.UsedBytes)})
+	f.Used = slices.DeleteFunc(f.Used, func(p forecast.Point) bool {
+		return now.Sub(p.Time) > trendPeriod || p.Time.After(now)
+	})
+
+	if len(f.Used) == 0 || now.Sub(f.Used[len(f.Used)-1].Time) >= time.Minute {
+		f.Used = append(f.Used, forecast.Point{
+			Time:  now,
+			Value: float64(d.UsedBytes),
+		})
 	}
+
+	growth := forecast.Fit(f.Used, minRatePeriod)
+	fullAt = growth.Reaches(now, float64(d.UsedBytes), float64(d.UsedBytes+d.AvailableBytes)).Expected
+
 	free := 100 * d.AvailableBytes / d.SizeBytes
 	evidence := fmt.Sprintf("%d%% is free", free)
-	if len(f.used) < 2 || now.Sub(f.used[0].at) < minTrend {
+
+	switch {
+	case !growth.Known:
 		evidence += unknownRate
-	} else if used, perSecond := f.regression(now); perSecond > 0 {
-		if left := max(0, float64(d.UsedBytes+d.AvailableBytes)-used) / perSecond; left < maxForecast.Seconds() {
-			fullAt = now.Add(time.Duration(left) * time.Second)
-			evidence += fmt.Sprintf(", and usage grows by %s an hour", formatBytes(3600*perSecond))
-		}
+	case !fullAt.IsZero():
+		evidence += fmt.Sprintf(", and usage grows by %s an hour", formatBytes(3600*growth.Rate))
 	}
+
 	filling := !fullAt.IsZero() && fullAt.Sub(now) < fullWithin && free < 50
 	if !filling {
 		f.fillingSince = time.Time{}
@@ -81,16 +88,9 @@ func IdleVolume(d state.Directory) state.Demand {
 }
 
 // Start returns the time of the oldest measurement. Add must have been called.
-func (f *Forecast) Start() time.Time { return f.used[0].at }
+func (f *Forecast) Start() time.Time { return f.Used[0].Time }
 
-// regression fits a line by least squares, as Prometheus's predict_linear does.
-func (f *Forecast) regression(now time.Time) (usedNow, perSecond float64) {
-	var sumX, sumY, sumXX, sumXY float64
-	n, base := float64(len(f.used)), f.used[0].bytes
-	for _, p := range f.used {
-		x, y := p.at.Sub(now).Seconds(), p.bytes-base
-		sumX, sumY, sumXX, sumXY = sumX+x, sumY+y, sumXX+x*x, sumXY+x*y
-	}
-	perSecond = (n*sumXY - sumX*sumY) / (n*sumXX - sumX*sumX)
-	return base + (sumY-perSecond*sumX)/n, perSecond
+// Expired reports whether all measurements are too old for a forecast.
+func (f *Forecast) Expired(now time.Time) bool {
+	return len(f.Used) == 0 || now.Sub(f.Used[len(f.Used)-1].Time) > trendPeriod
 }

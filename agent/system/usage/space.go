@@ -164,13 +164,25 @@ func firstOf(root int, dataDir string, w directorySpec) (state.Directory, error)
 		if err != nil {
 			return state.Directory{}, fmt.Errorf("open directory %q: %w", where, err)
 		}
-		var st unix.Statfs_t
-		err = unix.Fstatfs(fd, &st)
-		unix.Close(fd) // an O_PATH descriptor, so errors do not matter
+
+		defer unix.Close(fd) // an O_PATH descriptor, so errors do not matter
+
+		var space unix.Statfs_t
+		err = unix.Fstatfs(fd, &space)
 		if err != nil {
 			return state.Directory{}, fmt.Errorf("statfs of directory %q: %w", where, err)
 		}
-		return directory(w.name, where, &st), nil
+
+		var file unix.Stat_t
+		err = unix.Fstat(fd, &file)
+		if err != nil {
+			return state.Directory{}, fmt.Errorf("stat of directory %q: %w", where, err)
+		}
+
+		found := directory(w.name, where, &space)
+		found.Device = file.Dev
+
+		return found, nil
 	}
 	return state.Directory{}, unix.ENOENT
 }

@@ -25,7 +25,7 @@ func TestEveryFieldChangesTheFingerprint(t *testing.T) {
 		"Faults": "Kind Params Started LeaseUntil",
 		"Instances": "Alerting FindingRules InspectionPolicy Recent Volumes Name Namespace Pod Engine Source Cgroup CgroupVersion MainPid Processes Ports DataDir DataDevice " +
 			"HostNetwork LocalShare Operations ContainerId Traffic Transactions Open Errors Digests TlsText FoldNumberedTables SessionsPolicy Load Moving " +
-			"Disk DiskNodes LastMove Resizing OwnCpus RuntimeSpec WeeklyMillicores GatewayTexts",
+			"Disk DiskNodes LastMove Resizing OwnCpus RuntimeSpec WeeklyMillicores Profile GatewayTexts",
 		"Instances.Isolation":           "Capped",
 		"Instances.Diagnosis.Findings":  "Since SinceAtLeast Evidence Next Blocking Digest Cause Effects Charged Unexplained Harm Advice ChainLines",
 		"Instances.Diagnosis.Verdict":   "Reason Measured Next",
