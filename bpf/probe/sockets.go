@@ -1,17 +1,13 @@
 package probe
 
 import (
-	"bufio"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"math"
 	"net/netip"
 	"os"
-	"strconv"
-	"strings"
 
 	"github.com/mooring-dev/mooring/agent/system/proc"
 	"github.com/mooring-dev/mooring/bpf/kernel"
@@ -35,9 +31,6 @@ func socketAt(p kernel.ProcFS, connection uint64) uint64 {
 
 // socketTable has the local ends of sockets, by inode. Other sockets are ignored.
 type socketTable map[uint64]localEnd
-
-// accepting marks a listener in the Unix table (__SO_ACCEPTCON in include/uapi/linux/net.h).
-const accepting = 0x10000
 
 // localEnd is a socket's own address: a TCP port, or for a Unix socket whether
 // it has a name. An accepted Unix socket has its listener's.
@@ -140,36 +133,15 @@ func (t *socketTables) table(pid int) (socketTable, error) {
 			table[s.Inode] = localEnd{port: s.Local.Port(), listens: s.State == proc.Listening, peer: s.Remote}
 		}
 	}
-	local, err := os.Open(t.proc.Path(pid, "net", "unix"))
+
+	local, err := proc.UnixSockets(t.proc.Root, pid)
 	if err != nil {
 		return nil, err
 	}
-	defer local.Close()
-	if err := readUnix(local, table); err != nil {
-		return nil, err
+	for _, s := range local {
+		table[s.Inode] = localEnd{named: s.Path != "", listens: s.Listening, pathEnd: pathEnd(s.Path)}
 	}
+
 	t.byNS[ns] = table
 	return table, nil
-}
-
-// readUnix reads /proc/net/unix (net/unix/af_unix.c, unix_seq_show):
-// "Num RefCount Protocol Flags Type St Inode Path", Path being optional.
-func readUnix(r io.Reader, table socketTable) error {
-	lines := bufio.NewScanner(r)
-	for lines.Scan() {
-		fields := strings.Fields(lines.Text())
-		if len(fields) < 7 {
-			continue
-		}
-		inode, err := strconv.ParseUint(fields[6], 10, 64)
-		if err != nil {
-			continue // the heading
-		}
-		flags, err := strconv.ParseUint(fields[3], 16, 32)
-		if err != nil {
-			continue
-		}
-		table[inode] = localEnd{named: len(fields) > 7, listens: flags&accepting != 0, pathEnd: pathEnd(lines.Text())}
-	}
-	return lines.Err()
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -98,16 +97,6 @@ func TestSocketRoles(t *testing.T) {
 		require.Empty(t, roles)
 		require.False(t, kernel.ProcFS{Root: root}.Alive(99))
 		require.True(t, kernel.ProcFS{Root: root}.Alive(10))
-	})
-}
-
-func FuzzSocketTables(f *testing.F) {
-	f.Add(unixTable)
-	f.Fuzz(func(t *testing.T, text string) {
-		table := socketTable{}
-		if err := readUnix(strings.NewReader(text), table); err == nil {
-			require.LessOrEqual(t, len(table), strings.Count(text, "\n")+1)
-		}
 	})
 }
 

@@ -1,20 +1,15 @@
 package activeprobe
 
 import (
-	"bufio"
 	"context"
-	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -50,7 +45,7 @@ func dialer(files *safefile.Files, procRoot string) Dial {
 // dialTCP connects to the server's listening address from inside its network namespace.
 func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	dir := filepath.Join(procRoot, strconv.Itoa(t.PID))
-	addrs, err := listenAddresses(dir, t.Ports)
+	addrs, err := listenAddresses(procRoot, t.PID, t.Ports)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +85,7 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 // Address returns the address at which clients in the same network namespace can reach the server
 // process.
 func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
-	addrs, err := listenAddresses(filepath.Join(procRoot, strconv.Itoa(pid)), ports)
+	addrs, err := listenAddresses(procRoot, pid, ports)
 	if err != nil {
 		return netip.AddrPort{}, err
 	}
@@ -101,39 +96,35 @@ func Address(procRoot string, pid int, ports []uint16) (netip.AddrPort, error) {
 // It prefers loopback, because MySQL never blocks that host. Other processes in the network
 // namespace may listen on the same port at another address, so only the server's own sockets count. A
 // second address, if any, is the fallback for when IPv6 is disabled.
-func listenAddresses(proc string, ports []uint16) ([]netip.AddrPort, error) {
+func listenAddresses(procRoot string, pid int, ports []uint16) ([]netip.AddrPort, error) {
 	if len(ports) == 0 {
 		return nil, &Failure{Reason: ReasonGone, Detail: "the server listens on no TCP port and its unix socket cannot be used"}
 	}
 	port := slices.Min(ports)
-	own, err := socketsOf(filepath.Join(proc, "fd"))
+	own, err := socketsOf(procRoot, pid)
 	if err != nil {
 		return nil, fmt.Errorf("read descriptors: %w", err)
 	}
+
+	listeners, err := proc.Sockets(procRoot, pid, proc.Listening)
+	if err != nil {
+		return nil, fmt.Errorf("list listening sockets: %w", err)
+	}
+
 	var found []netip.Addr
 	var any6 bool
 	others := map[netip.Addr]bool{}
-	for _, name := range []string{"net/tcp", "net/tcp6"} {
-		f, err := os.Open(filepath.Join(proc, name))
-		if errors.Is(err, os.ErrNotExist) && name == "net/tcp6" {
-			continue // IPv6 is off
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", name, err)
-		}
-		all, err := parseListeners(f, port)
-		f.Close()
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", name, err)
-		}
-		for _, l := range all {
-			if own[l.inode] {
-				found, any6 = append(found, l.dialAddress()), any6 || l.addr == netip.IPv6Unspecified()
-			} else {
-				others[l.addr] = true
-			}
+	for _, l := range listeners {
+		switch address := l.Local.Addr(); {
+		case l.Local.Port() != port:
+		case own[l.Inode]:
+			found = append(found, dialAddress(address))
+			any6 = any6 || address == netip.IPv6Unspecified()
+		default:
+			others[address] = true
 		}
 	}
+
 	// The kernel prefers a listener on the exact address to a wildcard listener.
 	found = slices.DeleteFunc(found, func(a netip.Addr) bool { return others[a] })
 	if len(found) == 0 {
@@ -145,65 +136,19 @@ func listenAddresses(proc string, ports []uint16) ([]netip.AddrPort, error) {
 	sure, local := netip.AddrPortFrom(found[0], port), netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	// An IPv6 wildcard listener may also accept IPv4, but /proc does not show whether it does. IPv4 is
 	// only the fallback, because another process could start listening there and receive the password.
-	if any6 && found[0].Is6() && !others[local] && !others[netip.AddrFrom16(local.As16())] && !others[netip.IPv4Unspecified()] {
+	if any6 && found[0].Is6() && !others[local] && !others[netip.IPv4Unspecified()] {
 		return []netip.AddrPort{sure, netip.AddrPortFrom(local, port)}, nil
 	}
 	return []netip.AddrPort{sure}, nil
 }
 
-// listener is a listening socket.
-type listener struct {
-	addr  netip.Addr
-	inode uint64
-}
-
 // dialAddress returns the address to dial. It maps a wildcard address to loopback.
-func (l listener) dialAddress() netip.Addr {
-	switch l.addr {
+func dialAddress(listening netip.Addr) netip.Addr {
+	switch listening {
 	case netip.IPv4Unspecified():
 		return netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	case netip.IPv6Unspecified():
 		return netip.IPv6Loopback()
 	}
-	return l.addr
-}
-
-// parseListeners parses /proc/net/tcp or tcp6 and returns the listeners on a port. The kernel lists listening
-// sockets first (tcp_get_idx in net/ipv4/tcp_ipv4.c).
-func parseListeners(r io.Reader, port uint16) ([]listener, error) {
-	var out []listener
-	lines := bufio.NewScanner(r)
-	for first := true; lines.Scan(); first = false {
-		f := strings.Fields(lines.Text())
-		if first || len(f) == 0 {
-			continue
-		}
-		if len(f) < 4 || f[3] != "0A" { // TCP_LISTEN
-			return out, nil
-		}
-		host, p, ok := strings.Cut(f[1], ":")
-		n, err := strconv.ParseUint(p, 16, 16)
-		if !ok || err != nil || uint16(n) != port || len(f) < 10 {
-			continue
-		}
-		// get_tcp4_sock prints the inode after the queues, timers, UID and timeouts.
-		inode, err := strconv.ParseUint(f[9], 10, 64)
-		if a, ok := kernelAddr(host); ok && err == nil {
-			out = append(out, listener{a, inode})
-		}
-	}
-	return out, lines.Err()
-}
-
-// kernelAddr reads an address as the kernel prints it: 32-bit words in the byte
-// order of the machine.
-func kernelAddr(s string) (netip.Addr, bool) {
-	b, err := hex.DecodeString(s)
-	if err != nil || len(b) != 4 && len(b) != 16 {
-		return netip.Addr{}, false
-	}
-	for i := 0; i < len(b); i += 4 {
-		binary.NativeEndian.PutUint32(b[i:], binary.BigEndian.Uint32(b[i:]))
-	}
-	return netip.AddrFromSlice(b)
+	return listening
 }

@@ -3,7 +3,7 @@
 //
 // The results (state.Active) are reported, and are evidence for the diagnosis and for the instance's own size.
 // A server that returns false data can therefore change its size within the policy's bounds. The agent's
-// placement, faults and caps ignore the results, which a test in package agent verifies. The controller uses
+// placement, faults and caps ignore the results, which a test in package daemon verifies. The controller uses
 // the reported role, health, copy and vote to choose targets and to decide whether a disruption is safe.
 //
 // # Connections and timeouts
@@ -52,7 +52,7 @@
 //
 // # Shared credentials
 //
-// Faults that need a session (package load) and cache resizes use the probe's credentials. They get them
+// Faults that need a session (package exhaust) and cache resizes use the probe's credentials. They get them
 // only after the probe has logged in with the current secret, so only the probe ever tries an unverified
 // password. If their login is still rejected, that counts as a failed login of the probe. A helper
 // process receives the credentials only through a pipe (shared_login.go).

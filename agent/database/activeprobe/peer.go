@@ -45,7 +45,7 @@ func dialPeer(ctx context.Context, files *safefile.Files, procRoot string, t Tar
 	}
 	if errors.Is(err, os.ErrNotExist) {
 		// The socket does not exist. The server counts as up only if it listens on TCP.
-		if _, nowhere := listenAddresses(filepath.Join(procRoot, strconv.Itoa(t.PID)), t.Ports); nowhere != nil {
+		if _, nowhere := listenAddresses(procRoot, t.PID, t.Ports); nowhere != nil {
 			return nil, nowhere
 		}
 	}

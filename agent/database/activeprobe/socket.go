@@ -1,11 +1,9 @@
 package activeprobe
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"path"
@@ -19,15 +17,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/system/proc"
 	"github.com/mooring-dev/mooring/agent/system/safefile"
 )
 
-const (
-	// acceptsConnections is __SO_ACCEPTCON of include/uapi/linux/net.h.
-	acceptsConnections = 0x10000
-	// maxDescriptors limits how many of a server's file descriptors are inspected.
-	maxDescriptors = 1 << 16
-)
+// maxDescriptors limits how many of a server's file descriptors are inspected.
+const maxDescriptors = 1 << 16
 
 // socketTimeout limits both the wait for a socket's file system and the time spent trying further
 // sockets. This leaves time to fall back to TCP. It does not apply if the target sets awaitSocket.
@@ -64,7 +59,7 @@ func dialUnix(ctx context.Context, files *safefile.Files, procRoot string, t Tar
 		limit = timeout
 	}
 	proc := filepath.Join(procRoot, strconv.Itoa(t.PID))
-	paths, err := ownSockets(proc, t)
+	paths, err := ownSockets(procRoot, t)
 	if err != nil {
 		return nil, err
 	}
@@ -93,26 +88,31 @@ func dialUnix(ctx context.Context, files *safefile.Files, procRoot string, t Tar
 
 // ownSockets returns the server's listening unix sockets for the client protocol. The paths are as seen
 // by the server.
-func ownSockets(proc string, t Target) ([]string, error) {
-	f, err := os.Open(filepath.Join(proc, "net/unix"))
+func ownSockets(procRoot string, t Target) ([]string, error) {
+	sockets, err := proc.UnixSockets(procRoot, t.PID)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	all, err := listeningSockets(f)
-	if err != nil || len(all) == 0 {
-		return nil, err
+
+	sockets = slices.DeleteFunc(sockets, func(s proc.UnixSocket) bool {
+		return !s.Listening || !s.Stream || s.Path == "" || s.Path[0] == '@'
+	})
+	if len(sockets) == 0 {
+		return nil, nil
 	}
-	own, err := socketsOf(filepath.Join(proc, "fd"))
+
+	own, err := socketsOf(procRoot, t.PID)
 	if err != nil {
 		return nil, err
 	}
+
 	var out []string
-	for inode, p := range all {
-		if own[inode] && isClientSocket(t, path.Base(p)) {
-			out = append(out, p)
+	for _, s := range sockets {
+		if own[s.Inode] && isClientSocket(t, path.Base(s.Path)) {
+			out = append(out, s.Path)
 		}
 	}
+
 	slices.Sort(out)
 	return out, nil
 }
@@ -132,57 +132,17 @@ func isClientSocket(t Target, base string) bool {
 	return true
 }
 
-// listeningSockets reads /proc/net/unix and returns the paths of listening
-// stream sockets by inode. Abstract names are left out.
-func listeningSockets(r io.Reader) (map[uint64]string, error) {
-	out := map[uint64]string{}
-	lines := bufio.NewScanner(r)
-	for lines.Scan() {
-		// Num RefCount Protocol Flags Type St Inode Path, where a path may hold
-		// spaces (unix_seq_show in net/unix/af_unix.c).
-		f := strings.Fields(lines.Text())
-		if len(f) < 8 || !strings.HasSuffix(f[0], ":") || f[4] != "0001" || f[7][0] == '@' {
-			continue
-		}
-		flags, err := strconv.ParseUint(f[3], 16, 32)
-		if err != nil || flags&acceptsConnections == 0 {
-			continue
-		}
-		inode, err := strconv.ParseUint(f[6], 10, 64)
-		if err != nil || inode == 0 {
-			continue
-		}
-		if _, p, ok := strings.Cut(lines.Text(), " "+f[6]+" "); ok {
-			out[inode] = p
-		}
-	}
-	return out, lines.Err()
-}
-
 // socketsOf returns the inodes of the sockets that a process has open.
-func socketsOf(dir string) (map[uint64]bool, error) {
-	d, err := os.Open(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer d.Close()
-	names, err := d.Readdirnames(maxDescriptors)
-	if err != nil {
-		return nil, err
-	}
-	out := map[uint64]bool{}
-	for _, n := range names {
-		link, err := os.Readlink(filepath.Join(dir, n))
-		if err != nil {
-			continue
+func socketsOf(procRoot string, pid int) (map[uint64]bool, error) {
+	inodes := map[uint64]bool{}
+	_, _, err := proc.Descriptors(procRoot, pid, maxDescriptors, func(_ int, link string) bool {
+		if inode := proc.SocketInode(link); inode != 0 {
+			inodes[inode] = true
 		}
-		if s, ok := strings.CutPrefix(link, "socket:["); ok {
-			if inode, err := strconv.ParseUint(strings.TrimSuffix(s, "]"), 10, 64); err == nil {
-				out[inode] = true
-			}
-		}
-	}
-	return out, nil
+		return true
+	})
+
+	return inodes, err
 }
 
 // connectBelow connects to a socket path inside the process's root or working directory. Symlinks cannot

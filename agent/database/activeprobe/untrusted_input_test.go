@@ -130,22 +130,6 @@ func FuzzRESP(f *testing.F) {
 	})
 }
 
-func FuzzSocketTables(f *testing.F) {
-	f.Add("Num RefCount Protocol Flags Type St Inode Path\n0000: 00000002 00000000 00010000 0001 01 42 /run/a b/.s.PGSQL.5432\n")
-	f.Add("  sl  local_address rem_address   st\n   0: 0100007F:1538 00000000:0000 0A 0 0 0 0 0 7\n")
-	f.Fuzz(func(t *testing.T, s string) {
-		sockets, _ := listeningSockets(strings.NewReader(s))
-		for inode, p := range sockets {
-			require.NotZero(t, inode)
-			require.NotEmpty(t, p)
-		}
-		all, _ := parseListeners(strings.NewReader(s), 5432)
-		for _, l := range all {
-			require.True(t, l.dialAddress().IsValid())
-		}
-	})
-}
-
 func TestRolesOfRedis(t *testing.T) {
 	c := says(t, "*3\r\n$6\r\nmaster\r\n:42\r\n*2\r\n*3\r\n$1\r\na\r\n$1\r\n1\r\n$2\r\n40\r\n*3\r\n$1\r\nb\r\n$1\r\n1\r\n$2\r\n12\r\n", false)
 	r, err := (&redis{newRESP(c)}).Read()
@@ -340,16 +324,17 @@ func TestDialsOnlyTheServersPort(t *testing.T) {
 	const loopback, node, any4 = "0100007F", "0500000A", "00000000"
 	const any6 = "00000000000000000000000000000000"
 	of := func(own []int, tcp, tcp6 string) (string, error) {
-		proc := t.TempDir()
+		root := t.TempDir()
+		proc := filepath.Join(root, "7")
 		for _, d := range []string{"fd", "net"} {
-			require.NoError(t, os.Mkdir(filepath.Join(proc, d), 0o700))
+			require.NoError(t, os.MkdirAll(filepath.Join(proc, d), 0o700))
 		}
 		for i, inode := range own {
 			require.NoError(t, os.Symlink(fmt.Sprintf("socket:[%d]", inode), filepath.Join(proc, "fd", strconv.Itoa(i))))
 		}
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp"), []byte(head+tcp), 0o600))
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp6"), []byte(head+tcp6), 0o600))
-		a, err := listenAddresses(proc, []uint16{3306, 33060})
+		a, err := listenAddresses(root, 7, []uint16{3306, 33060})
 		if len(a) == 1 {
 			return a[0].String(), err
 		}

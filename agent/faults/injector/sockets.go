@@ -6,17 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/system/proc"
-)
-
-// Columns and states of /proc/net/unix.
-const (
-	unixState, unixPath = 5, 7
-	unixConnected       = "03"
 )
 
 // connection is one end of a TCP connection.
@@ -60,10 +53,10 @@ func readSockets(procRoot string, in *state.Instance) (socketTable, error) {
 	for _, c := range probes {
 		delete(t.open, c)
 	}
-	unix, _ := os.ReadFile(filepath.Join(procRoot, strconv.Itoa(in.MainPID), "net/unix")) // they can be disabled
-	for line := range strings.Lines(string(unix)) {
-		f := strings.Fields(line)
-		if len(f) > unixPath && f[unixState] == unixConnected && isServerSocket(in, filepath.Base(f[unixPath])) {
+
+	local, _ := proc.UnixSockets(procRoot, in.MainPID) // they can be disabled
+	for _, s := range local {
+		if s.Connected && s.Path != "" && isServerSocket(in, filepath.Base(s.Path)) {
 			t.unixClients++
 		}
 	}

@@ -2,7 +2,7 @@
 // process with SIGSTOP and resumes it with SIGCONT. It does not trace a process or read its memory.
 //
 // A process is identified by its PID and start time, and signaled through a pidfd that is opened before
-// that check. This protects against reused PIDs; see package pidfd.
+// that check. This protects against reused PIDs; see OpenPidfd.
 //
 // The kernel sends SIGCHLD to the parent unless the parent has opted out, as PostgreSQL does.
 package proc
