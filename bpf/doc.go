@@ -1,12 +1,11 @@
-// Package bpf contains the agent's eBPF programs and the Go code that loads them: file I/O faults (IOFaults),
-// network faults (NamespaceFaults), clock faults (ClockFaults) and the statement probe (Statements).
+// Package bpf is the group of the agent's eBPF programs and the Go code that loads them: the statement probe (probe),
+// faults (iofault, network, clockfault) and timers (iolatency, runqueue). Package kernel has what they share.
+// Of the agent, they may import only the groups api, sql and system. Start with package probe.
 //
 // It makes no decisions. Callers choose which servers to watch and which faults to apply. It knows cgroups,
 // processes, devices and interfaces, but not pods. It modifies a database's memory only on request:
 // Watched.TLSText and ClockFaults set breakpoints in its code, and faults that alter reads or the time overwrite
 // data that the kernel has just written.
-//
-// The statement probe and its limits are documented in internal/probe.
 //
 // io_latency.bpf.c times block requests and fsync. It attributes a request by the bio's blkcg, so writeback
 // counts for the database. io_sync.bpf.c times fsync through tracepoints where fentry is unavailable.
@@ -31,7 +30,7 @@
 // The generated objects are committed. Rebuilding them needs clang 14 or later, libbpf-dev and linux-libc-dev.
 //
 //	go generate -tags kernel ./bpf/...
-//	go test -tags kernel -exec bin/vmtest ./bpf ./bpf/internal/...   # VMTEST_KERNEL=5.10, 6.1 or 6.12
+//	go test -tags kernel -exec bin/vmtest ./bpf/...   # VMTEST_KERNEL=5.10, 6.1 or 6.12
 //	MOORING_TEST_MODES=tracepoint go test -tags kernel -run TestStatementsOfPostgres ./bpf/probe   # as root on a host
 //
 // To add a program, write x.bpf.c and x.go, with the go:generate line in x.go. Declare only the kernel struct
@@ -39,4 +38,4 @@
 // and Go. Program names start with on_, and program and map names have at most 15 characters.
 //
 // To add an engine that uses a supported protocol, see CONTRIBUTING.md; this package needs no change.
-package kernel
+package bpf

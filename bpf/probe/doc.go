@@ -1,4 +1,4 @@
-// Package probe times the statements of database servers in the kernel. Package bpf exports it.
+// Package probe times the statements of database servers in the kernel.
 //
 // # Timing
 //
@@ -295,7 +295,7 @@
 //   - text.h, digest.h, batch.h, queue.h, event.h, parser.h: what parsers call to capture texts and report logins.
 //   - postgres, mysql, redis, mongo: the parsers. Each has its state in state.h, its entry points in entry.h, and
 //     its programs for system call mode in steps.h.
-//   - flow.h, finish.h, session.h: the state machine. states.h, io.h, socket.h and transport.h drive it, or in system
+//   - flow.h, finish.h, session.h: the state machine. states.h, io.h, polls.h, socket.h and transport.h drive it, or in system
 //     call mode tail_calls.h, with call.h and text_steps.h.
 //   - tls, held: the two ways to find the plaintext of TLS in a server's memory.
 //   - transaction.h, template.h: transactions and their statements.

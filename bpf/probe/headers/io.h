@@ -113,23 +113,6 @@ static __always_inline void finish_previous(struct connection *c, __u64 n)
 		protocol_handle(c, ON_SKIPPED, 1);
 }
 
-/* Defined in held/request.h. */
-int poll_held(connection_arg of);
-
-/* server_polled is called when the server tries to receive and has no bytes yet. */
-static __always_inline void server_polled(struct connection *c)
-{
-	if (c->phase == PHASE_IDLE)
-		return;
-	finish_previous(c, 0);
-	if (unlikely(c->phase == PHASE_REQUEST) && c->reader == READER_STACK)
-		poll_held(connection_to_arg(c));
-	if (c->phase != PHASE_REQUEST || (c->notes & NOTE_POLLED) || c->stalled)
-		return;
-	time_checkpoint(c, SPAN_WORKING);
-	c->notes |= NOTE_POLLED;
-}
-
 /* parse_received parses n bytes at address at, for which record_receive has returned wanted. */
 static __always_inline void parse_received(struct connection *c, __u64 at, __u64 n, int wanted)
 {

@@ -7,6 +7,7 @@
 
 #include "socket.h"
 #include "states.h"
+#include "polls.h"
 #include "tls/killed.h"
 #include "tls/late.h"
 
