@@ -1,19 +1,10 @@
-// Package daemon runs on every node. It discovers database instances, places and resizes them, injects
-// faults and publishes one immutable snapshot per tick. This package holds the public API, the gRPC
-// server and the wiring. The components are in agent/internal, and each owns its state and its state
-// files:
-//
-//   - placement confines instances to NUMA nodes and dedicated cores.
-//   - resize changes CPU and memory limits.
-//   - fault injects faults and rolls them back.
-//   - statement observes SQL statements.
-//   - collect discovers instances and reads their usage.
-//   - host, snapshot, kubelet, policy, capacity and writer are shared by the others.
+// Package daemon is the agent's top group. It connects the components, runs the tick that publishes one immutable
+// snapshot, and serves gRPC. It may import every other group. Start with New in agent.go.
 //
 // A request flows from the server to a component, which plans changes and passes them to an executor (package change).
 // No component calls back into this package.
 //
-// The agent formats no metrics, and talks to the API server only through package pods. It logs in to a database only
+// The agent formats no metrics, and talks to the API server only through package discovery. It logs in to a database only
 // with a login that the user has configured: for active probes, to resize a server's cache, and for the faults
 // table-lock and query-burst. It signals or stops a database only as a fault.
 //
@@ -45,7 +36,7 @@
 // # Concurrency
 //
 // Any goroutine can call Snapshot. The packages placement, resize and capacity share one node lock,
-// which serializes their decisions and guards part of their state. Package fault has its own lock.
+// which serializes their decisions and guards part of their state. Package injector has its own lock.
 //
 // The lock order is instance, node (both in package writer) and then faults. No lock is held while
 // memory migrates. The goroutines that renew the kernel leases of faults take none of these locks.

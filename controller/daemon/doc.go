@@ -1,14 +1,8 @@
 // Package daemon is the part of Mooring that runs once in a cluster. It reads the resources of mooring.dev,
 // decides which instances they affect, in which order and when, and sends requests to the agents on their nodes.
 //
-// This package has the public API, the startup, the workers and the leader election. The behavior is in the components
-// under internal, which package wiring connects and package integration tests together:
-//
-//   - policy, nodepool, resize, experiment, workflow, schedule and killswitch each reconcile one resource.
-//   - disruption admits experiments, resizes and NUMA moves, so that no database cluster loses too much.
-//   - reporting stores reports, and topology publishes NodeResourceTopologies.
-//   - webhook, extender and web serve the API server, the scheduler and users.
-//   - inventory, leader, requester, lifecycle and kube are shared by the others.
+// It is the controller's top group, with the startup, the workers and the leader election, and may import every other
+// group. Start with package wiring, which connects the components. Package integration tests them together.
 //
 // # Reconciliation
 //

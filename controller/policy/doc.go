@@ -10,4 +10,6 @@
 // After an instance is placed there, the others follow at a few per second. A canary that makes no progress is
 // replaced. Active probes and statement text inside TLS are rolled out in the same way. All other settings, and all
 // settings of new pods, apply immediately.
+//
+// It may import the groups safety, cluster, report and api. Start with Reconciler.
 package policy

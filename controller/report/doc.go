@@ -37,4 +37,6 @@
 // controller's memory budget.
 //
 // To add a finding, write a function in rules.go and list it in rules.
+//
+// It may import the group api. Start with type Report.
 package report

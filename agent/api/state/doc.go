@@ -6,6 +6,6 @@
 // The package stores nothing and has only simple helper methods. A published Snapshot is immutable, so
 // any goroutine may read it at any time.
 //
-// To add data, define a field with its unit in the name or type. Set it in package agent and read it in
+// To add data, define a field with its unit in the name or type. Set it in package daemon and read it in
 // package exporter.
 package state

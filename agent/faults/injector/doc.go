@@ -10,7 +10,7 @@
 //   - Rules in BPF maps have a deadline and a short lease, which the kernel compares with its own clock.
 //   - For a change that the kernel cannot expire, a watchdog process (package keeper) starts first. It restores the
 //     previous value at the deadline, or when the fault's lease expires.
-//   - A load runs in its own process (package load), which ends with the agent or at its deadline.
+//   - A load runs in its own process (package exhaust), which ends with the agent or at its deadline.
 //   - A signal is journaled before it is sent, so the next agent does not send it again.
 //
 // Manager records what a fault can affect before it starts, and reports any difference after the rollback as

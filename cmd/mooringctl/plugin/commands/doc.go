@@ -10,14 +10,13 @@
 //
 // # Layout
 //
-// Each command group is a package in internal/cmd, with its own flags and tests. Package internal/root
-// assembles them and passes each the shared client from internal/plugin. The other internal packages
-// contain code that several groups use. The tests in this directory cover behavior that is common to all
-// commands.
+// Each command group is a package below this one, with its own flags and tests. New assembles them and passes
+// each the shared plugin.Client. The other packages in directory plugin contain code that several groups use.
+// The tests in this directory cover behavior that is common to all commands.
 //
 // # Adding a command
 //
-// Create a package in internal/cmd with a function NewCommand(*plugin.Client), and add it to root.New.
+// Create a package here with a function NewCommand(*plugin.Client), and add it to New.
 // Print the result with Client.Print or Client.PrintObject, which implement -o. Test it with package
 // plugintest. To add a resource type to get, describe, wait and shell completion, add it to
 // resources.Types.
