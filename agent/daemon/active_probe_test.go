@@ -30,18 +30,15 @@ func TestOnlySizingActsOnActiveProbes(t *testing.T) {
 		"agent/database/pgfiles/monitor.go":      true, // it reads files only for a server whose probe reports no role
 	}
 	seen := map[string]bool{}
-	components, err := filepath.Glob("../internal/*")
-	require.NoError(t, err)
-	require.NotEmpty(t, components)
-	for i := range components {
-		components[i] = strings.TrimPrefix(components[i], "../../")
-	}
-	for _, dir := range append(components, "agent", "agent/system/cgroup", "agent/api/change", "agent/node/keeper", "agent/node/discovery", "bpf", "chaos", "numa") {
-		names, err := filepath.Glob(filepath.Join("..", dir, "*.go"))
+	for _, dir := range []string{
+		"agent/daemon", "agent/resources/*", "agent/faults/*", "agent/advisor/*", "agent/storage/*", "agent/statements/*", "agent/node/*",
+		"agent/database/*", "agent/system/*", "agent/api/change", "bpf/*", "chaos", "numa",
+	} {
+		names, err := filepath.Glob(filepath.Join("../..", dir, "*.go"))
 		require.NoError(t, err)
 		require.NotEmpty(t, names, dir)
 		for _, name := range names {
-			if strings.HasSuffix(name, "_test.go") {
+			if strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/activeprobe/") {
 				continue
 			}
 			f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
@@ -55,7 +52,7 @@ func TestOnlySizingActsOnActiveProbes(t *testing.T) {
 				if !ok || (s.Sel.Name != "Active" || called[s]) && s.Sel.Name != "GetActive" {
 					return true
 				}
-				file := filepath.Join(dir, filepath.Base(name))
+				file := strings.TrimPrefix(name, "../../")
 				seen[file] = true
 				require.True(t, may[file], "%s reads what active probes found", file)
 				return true

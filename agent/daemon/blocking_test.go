@@ -77,7 +77,7 @@ func TestOtherInstancesAreResizedAndPlacedWhileSystemdHangs(t *testing.T) {
 	}
 }
 
-// componentLocks returns the mutexes of the agent's components, with names such as "fault.Manager.mu".
+// componentLocks returns the mutexes of the agent's components, with names such as "injector.Manager.mu".
 // It uses reflection because they are unexported, and so that it also finds those that are added later.
 func componentLocks(a *Agent) map[sync.Locker]string {
 	locks := map[sync.Locker]string{}
@@ -94,7 +94,7 @@ func componentLocks(a *Agent) map[sync.Locker]string {
 			case *sync.Mutex, *sync.RWMutex:
 				locks[pointer.(sync.Locker)] = v.Type().String() + "." + v.Type().Field(i).Name
 			default:
-				if strings.Contains(field.Type().PkgPath(), "/agent/internal/") && !visited[pointer] {
+				if strings.Contains(field.Type().PkgPath(), "/mooring/agent/") && !visited[pointer] {
 					visited[pointer] = true
 					visit(field)
 				}
@@ -120,7 +120,7 @@ func TestTheRuntimeIsAnsweredWhileEveryComponentIsLocked(t *testing.T) {
 		held = append(held, name)
 	}
 	require.Subset(t, held, []string{
-		"writer.Writer.mu", "writer.KeyedMutex.mu", "writer.pendingUpdates.mu", "fault.Manager.mu",
+		"writer.Writer.mu", "writer.KeyedMutex.mu", "writer.pendingUpdates.mu", "injector.Manager.mu",
 		"placement.migrations.mu", "resize.operationStore.mu",
 	})
 	require.Equal(t, "0-1 0", r.Resize(t))

@@ -66,21 +66,22 @@ func TestCompatStateOfARealNode(t *testing.T) {
 
 func TestCompatEveryStateFileHasAFixture(t *testing.T) {
 	// Other packages own these formats and have their fixtures. The lock file holds nothing that outlives its agent.
-	owners := map[string]string{"profiles": "profile", "refused-logins.json": "active", "keepers": "keeper"}
+	owners := map[string]string{"profiles": "../resources/profile", "refused-logins.json": "../database/activeprobe", "keepers": "../node/keeper"}
 	for owner, names := range map[string][]string{
-		"collect":    {"identities.json"},
-		"fault":      {"faults.json", "journal", "commands"},
-		"placement":  {"pins.json", "moved.json"},
-		"isolation":  {"isolation.json"},
-		"inspection": {"inspections"},
-		"policy":     {"policy.json", "seen.json"},
-		"resize":     {"sizes.json", "caches.json", "resizes.json"},
-		"statement":  {"prepared.json"},
-		"trendfile":  {"trends"},
-		"writer":     {"untold.json"},
+		"storage/history":     {"history"},
+		"node/collect":        {"identities.json"},
+		"faults/injector":     {"faults.json", "journal", "commands"},
+		"resources/placement": {"pins.json", "moved.json"},
+		"resources/isolation": {"isolation.json"},
+		"advisor/inspection":  {"inspections"},
+		"node/policy":         {"policy.json", "seen.json"},
+		"resources/resize":    {"sizes.json", "caches.json", "resizes.json"},
+		"statements/monitor":  {"prepared.json"},
+		"resources/writer":    {"untold.json"},
+		"resources/trendfile": {"trends"},
 	} {
 		for _, name := range names {
-			owners[name] = filepath.Join("internal", owner)
+			owners[name] = filepath.Join("..", owner)
 		}
 	}
 	var facts []string
@@ -100,7 +101,7 @@ func TestCompatEveryStateFileHasAFixture(t *testing.T) {
 func compatStateNames(t *testing.T) (names []string) {
 	paths, err := filepath.Glob("*.go")
 	require.NoError(t, err)
-	components, err := filepath.Glob("internal/*/*.go")
+	components, err := filepath.Glob("../*/*/*.go")
 	require.NoError(t, err)
 	paths = append(paths, components...)
 	joined := regexp.MustCompile(`Join\([\w.]*[sS]tateDir(?:\(\))?, ("[^"*]+"|\w+)\)`)
@@ -115,16 +116,17 @@ func compatStateNames(t *testing.T) (names []string) {
 		for node := range ast.Preorder(file) {
 			if spec, ok := node.(*ast.ValueSpec); ok && len(spec.Values) > 0 {
 				if literal, ok := spec.Values[0].(*ast.BasicLit); ok {
-					constants[spec.Names[0].Name] = literal.Value
+					constants[filepath.Dir(path)+" "+spec.Names[0].Name] = literal.Value
 				}
 			}
 		}
 		for _, match := range joined.FindAllSubmatch(source, -1) {
-			names = append(names, string(match[1]))
+			names = append(names, filepath.Dir(path)+" "+string(match[1]))
 		}
 	}
 	for i, name := range names {
-		names[i], err = strconv.Unquote(cmp.Or(constants[name], name))
+		_, literal, _ := strings.Cut(name, " ")
+		names[i], err = strconv.Unquote(cmp.Or(constants[name], literal))
 		require.NoError(t, err, "the state file name %s is not a constant", name)
 	}
 	return names

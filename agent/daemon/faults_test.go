@@ -132,7 +132,7 @@ func TestACorruptedFaultHistoryDoesNotStopTheAgent(t *testing.T) {
 	fakenode.Write(t, filepath.Join(f.Root, "state/faults.json"), "{")
 	f.log = log
 	f.agent(t)
-	require.Contains(t, log.String(), "read the fault history")
+	require.Contains(t, log.String(), "the fault history is corrupted")
 }
 
 func TestACPUBurstPreventsAThrottleBelowIt(t *testing.T) {

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"bytes"
-	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -120,8 +119,11 @@ func TestUninstallRefusesWhereRecoveryFailed(t *testing.T) {
 	history := filepath.Join(a.cfg.StateDir, "faults.json")
 	fakenode.Write(t, history, "{")
 	_, err := f.uninstall(t, a.cfg)
-	require.ErrorContains(t, err, "remove "+history)
-	require.FileExists(t, history)
+	require.ErrorContains(t, err, "the fault history is corrupted")
+
+	aside, err := filepath.Glob(history + ".damaged-*")
+	require.NoError(t, err)
+	require.Len(t, aside, 1)
 }
 
 func TestUninstallKeepsAndNamesWhatItDoesNotKnow(t *testing.T) {
@@ -148,7 +150,8 @@ func TestUninstallLeavesRecordsAndNothingElseOfItsOwn(t *testing.T) {
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "commands"), 0o700)) // any custom-command makes it
 	for _, name := range []string{"policy.json", capacity.ProfilesFile} {
 		fakenode.Write(t, filepath.Join(dir, name), "{")
-		require.ErrorContains(t, host.SetAside("it", filepath.Join(dir, name), errors.New("torn")), "is corrupted")
+		_, err := host.LoadState[any]("it", filepath.Join(dir, name))
+		require.ErrorContains(t, err, "is corrupted")
 	}
 	records := []string{filepath.Join(dir, "records-2026-01-02T03-04-05.000.jsonl"), filepath.Join(dir, "records.jsonl")}
 	for _, path := range records {

@@ -2,10 +2,7 @@ package inspection
 
 import (
 	"crypto/sha256"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -57,12 +54,8 @@ func (x *instance) path() string {
 // load reads the record once. Without it, all periods start again.
 func (x *instance) load() {
 	x.loaded.Do(func() {
-		var stored record
-		data, err := os.ReadFile(x.path())
-		if err == nil {
-			err = json.Unmarshal(data, &stored)
-		}
-		damaged := err != nil && !errors.Is(err, fs.ErrNotExist)
+		stored, err := host.LoadState[record]("the inspection file", x.path())
+		damaged := err != nil
 		if damaged {
 			x.cfg.Log.Warn("cannot load the last inspection", "component", "inspection", "instance", x.id, "err", err)
 		}
@@ -92,12 +85,10 @@ func (x *instance) save() {
 	stored.Access, stored.Result, x.nextSave = x.logins.export(), proto.CloneOf(x.Result), time.Now().Add(saveEvery)
 	x.mu.Unlock()
 	removeTexts(stored.Result)
-	data, err := json.Marshal(stored)
+
+	err := os.MkdirAll(filepath.Dir(x.path()), 0o700)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(x.path()), 0o700)
-	}
-	if err == nil {
-		err = host.WriteState(x.path(), data)
+		err = host.SaveState(x.path(), stored)
 	}
 	if err != nil {
 		x.cfg.Log.Warn("cannot save the inspection", "component", "inspection", "instance", x.id, "err", err)

@@ -104,7 +104,7 @@ type NetRule struct {
 	Sent    Sent   `json:"sent,omitempty"`
 	SentPPM uint32 `json:"sentPpm,omitempty"`
 	// Statement restricts the ingress fault to requests that contain this statement. Protocol is the
-	// wire protocol (see package request). SpoiltPPM is the fraction of these requests whose text is
+	// wire protocol (see package sqlmatch). SpoiltPPM is the fraction of these requests whose text is
 	// corrupted, so that the server cannot parse it.
 	Statement string `json:"statement,omitempty"`
 	Protocol  string `json:"protocol,omitempty"`

@@ -32,7 +32,7 @@ const (
 // IsLock reports whether the wait is for a lock that another session holds.
 func (f Family) IsLock() bool { return f == Advisory || f == RowLock || f == TableLock }
 
-// families matches PostgreSQL's wait events, MySQL's thread states and package active's names. The first match counts.
+// families matches PostgreSQL's wait events, MySQL's thread states and package activeprobe's names. The first match counts.
 var families = [...]*regexp.Regexp{
 	Standby:   regexp.MustCompile(`SyncRep|(?i)semi-sync|^wsrep.*(replicat|certif)|for certification`),
 	Advisory:  regexp.MustCompile(`^(Lock:advisory|User lock)$`),

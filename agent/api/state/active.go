@@ -179,6 +179,6 @@ type ActiveProbe struct {
 	// Err is the error of the latest probe, or "". It may contain the server's error code, but never its
 	// text.
 	Err string `json:"error,omitempty"`
-	// Failures counts failures by reason. Package active defines the reasons.
+	// Failures counts failures by reason. Package activeprobe defines the reasons.
 	Failures map[string]uint64 `json:"failures,omitempty"`
 }

@@ -207,7 +207,7 @@ type Resources struct {
 
 // Operation is the latency distribution of one kind of statement.
 type Operation struct {
-	// Name is the operation: "select", "insert", …, see package bpf.
+	// Name is the operation: "select", "insert", …, see package probe.
 	Name string `json:"name"`
 	// Error is true for statements that returned an error.
 	Error bool `json:"error"`
@@ -359,7 +359,7 @@ type Probe struct {
 	Mode string `json:"mode"`
 	// Detail says why this mode was chosen.
 	Detail string `json:"detail,omitempty"`
-	// Lost counts data loss by the reasons that package bpf defines. A loss is either a whole statement
+	// Lost counts data loss by the reasons that package probe defines. A loss is either a whole statement
 	// or connection, or only its text, record or error code.
 	Lost map[string]uint64 `json:"lost,omitempty"`
 	// Events counts the events received from the kernel, by kind.

@@ -316,7 +316,7 @@ type Losses struct {
 	Uncounted, Partial uint64
 }
 
-// LossesOf sums the loss counters of package bpf, which are keyed by reason. An unknown reason from a
+// LossesOf sums the loss counters of package probe, which are keyed by reason. An unknown reason from a
 // newer agent counts as Partial.
 func LossesOf(reasons map[string]uint64) Losses {
 	out := Losses{Known: len(reasons) > 0}

@@ -45,7 +45,7 @@ func TestARuleAppliesOnlyToItsSubject(t *testing.T) {
 func TestAPolicyAcceptsEveryKind(t *testing.T) {
 	source, err := os.ReadFile("../../../controller/api/v1alpha1/databasepolicy_findings.go")
 	require.NoError(t, err)
-	declared, err := os.ReadFile("internal/symptom/kinds.go")
+	declared, err := os.ReadFile("../symptom/kinds.go")
 	require.NoError(t, err)
 	all := []string{KindNeighbor, KindShard, KindHotShard, KindGateway, KindFanOut, supply.Kind}
 	for _, match := range regexp.MustCompile(`= "(.*)"`).FindAllStringSubmatch(string(declared), -1) {

@@ -35,7 +35,7 @@ func newFixture(t testing.TB) *fixture { return &fixture{Node: *fakenode.NewNode
 
 func TestMain(m *testing.M) { fakenode.Main(m) }
 
-// testAgent connects a Manager to the shared components as package agent does.
+// testAgent connects a Manager to the shared components as package daemon does.
 type testAgent struct {
 	faults       *Manager
 	handlers     *Handlers

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -139,10 +137,8 @@ func (ma *Manager) saveHistory(beginning ...*activeFault) {
 	for _, f := range beginning {
 		all = append(all, historyEntry{f.Fault, f.request})
 	}
-	data, err := json.Marshal(all)
-	if err == nil {
-		err = host.WriteState(ma.historyFile(), data)
-	}
+
+	err := host.SaveState(ma.historyFile(), all)
 	if err != nil {
 		ma.log.Warn("cannot save the fault history", "component", "chaos", "err", err)
 	}
@@ -151,17 +147,11 @@ func (ma *Manager) saveHistory(beginning ...*activeFault) {
 // loadHistory reads the fault history before recovery. An unreadable file loses only the history;
 // rollbacks use the journal.
 func (ma *Manager) loadHistory() error {
-	data, err := os.ReadFile(ma.historyFile())
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	var all []historyEntry
-	if err == nil {
-		err = json.Unmarshal(data, &all)
-	}
+	all, err := host.LoadState[[]historyEntry]("the fault history", ma.historyFile())
 	if err != nil {
-		return fmt.Errorf("read the fault history: %w", err)
+		return err
 	}
+
 	for _, p := range all {
 		ma.endedCount++
 		f := &activeFault{Fault: p.Fault, request: p.Asked, order: ma.endedCount}

@@ -307,7 +307,7 @@ func TestAFaultThatEndedIsNotBegunAgainByTheNextAgent(t *testing.T) {
 	b.Close()
 
 	require.NoError(t, os.WriteFile(filepath.Join(f.Root, "state", "faults.json"), []byte("{"), 0o600))
-	require.ErrorContains(t, f.agent(t).recoverErr, "read the fault history")
+	require.ErrorContains(t, f.agent(t).recoverErr, "the fault history is corrupted")
 }
 
 func TestAFaultWhoseEndWasNotWrittenDownIsNotBegunAgain(t *testing.T) {

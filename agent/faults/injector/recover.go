@@ -21,7 +21,7 @@ func (ma *Manager) Recover(records []journal.Record) (settings [][]byte, err err
 	open := map[string]bool{}
 	var errs []error
 	if err := ma.loadHistory(); err != nil {
-		errs = append(errs, fmt.Errorf("%w; remove %s, which lists no active faults", err, ma.historyFile()))
+		errs = append(errs, err)
 	}
 	for _, r := range records {
 		open[r.ID] = true

@@ -2,9 +2,7 @@ package collect
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -32,9 +30,13 @@ type savedIdentities struct {
 // Without a readable file, IDs are assigned as on a new node.
 func KeepIdentities(source IdentitySource, stateDir string) discovery.Source {
 	s := &savedIdentities{source: source, path: filepath.Join(stateDir, IdentitiesFile)}
-	if data, err := os.ReadFile(s.path); err == nil && json.Unmarshal(data, &s.saved) == nil {
+
+	// Without the file, discovery derives the IDs again.
+	s.saved, _ = host.LoadState[[]discovery.Identity]("the file of instance IDs", s.path)
+	if s.saved != nil {
 		source.Remember(s.saved)
 	}
+
 	return s
 }
 
@@ -45,8 +47,8 @@ func (s *savedIdentities) Instances(ctx context.Context) (discovery.Result, erro
 	if err != nil || slices.Equal(now, s.saved) {
 		return found, err
 	}
-	data, _ := json.Marshal(now) // strings and integers cannot fail
-	if err := host.WriteState(s.path, data); err != nil {
+
+	if err := host.SaveState(s.path, now); err != nil {
 		found.Unresolved = append(found.Unresolved, fmt.Sprintf("save instance IDs: %v", err))
 	} else {
 		s.saved = now

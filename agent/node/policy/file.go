@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/node/discovery"
@@ -42,28 +40,14 @@ func (p *document) write(path string) error {
 	if err != nil {
 		return fmt.Errorf("encode policy: %w", err)
 	}
-	data, err := json.Marshal(savedPolicy{Version: fileVersion, Sum: sumOf(content), Policy: content})
-	if err != nil {
-		return fmt.Errorf("encode policy: %w", err)
-	}
-	return host.WriteState(path, append(data, '\n'))
+
+	return host.SaveState(path, savedPolicy{Version: fileVersion, Sum: sumOf(content), Policy: content})
 }
 
 // readPolicy returns the policy saved at path, or nil if there is none. It renames a corrupted file for
 // later inspection.
 func readPolicy(path string) (*document, error) {
-	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the saved policy %s: %w", path, err)
-	}
-	p, err := parsePolicy(data)
-	if err == nil {
-		return p, nil
-	}
-	return nil, host.SetAside("the saved policy", path, err)
+	return host.DecodeState("the saved policy", path, parsePolicy)
 }
 
 // parsePolicy decodes a saved policy and validates it again. It ignores declarations that another agent
@@ -107,17 +91,11 @@ type savedLocations struct {
 // read returns the locations saved at path. An error is not fatal: the agent rediscovers them when the
 // API server is reachable.
 func (f *locationsFile) read(path string) (map[string]discovery.Seen, error) {
-	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+	kept, err := host.LoadState[*savedLocations]("the file of pod locations", path)
+	if kept == nil {
+		return nil, err
 	}
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
-	}
-	var kept savedLocations
-	if err := json.Unmarshal(data, &kept); err != nil {
-		return nil, fmt.Errorf("decode %s: %w", path, err)
-	}
+
 	if kept.Version != fileVersion {
 		return nil, fmt.Errorf("version of %s is %d, not %d", path, kept.Version, fileVersion)
 	}
@@ -132,10 +110,8 @@ func (f *locationsFile) save(path string, seen map[string]discovery.Seen) error 
 	if maps.Equal(f.saved, seen) || !f.failed.IsZero() && time.Since(f.failed) < saveRetryInterval {
 		return nil
 	}
-	data, err := json.Marshal(savedLocations{Version: fileVersion, Seen: seen})
-	if err == nil {
-		err = host.WriteState(path, append(data, '\n'))
-	}
+
+	err := host.SaveState(path, savedLocations{Version: fileVersion, Seen: seen})
 	if err != nil {
 		f.failed = time.Now()
 		return fmt.Errorf("save the locations of declared pods: %w", err)

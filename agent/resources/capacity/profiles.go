@@ -1,12 +1,10 @@
 package capacity
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -43,21 +41,13 @@ type Profiles struct {
 // OpenProfiles loads the saved profiles. A corrupted file is set aside and reported in Notes.
 func OpenProfiles(stateDir string, log *slog.Logger) *Profiles {
 	p := &Profiles{book: profile.NewBook(), path: filepath.Join(stateDir, ProfilesFile)}
-	data, err := os.ReadFile(p.path)
-	if errors.Is(err, fs.ErrNotExist) {
+
+	book, err := host.DecodeState("the profile file", p.path, profile.Decode)
+	if err == nil {
+		p.book = cmp.Or(book, p.book)
 		return p
 	}
-	if err == nil {
-		var book *profile.Book
 
-		book, err = profile.Decode(data)
-		if err == nil {
-			p.book = book
-			return p
-		}
-
-		err = host.SetAside("the profile file", p.path, err)
-	}
 	p.note = []string{fmt.Sprintf("instance profiles were reset: %s", units.OneLine(err))}
 	log.Error("cannot load the saved profiles", "component", "profile", "err", err)
 	return p

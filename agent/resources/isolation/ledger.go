@@ -3,12 +3,10 @@ package isolation
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"reflect"
@@ -73,18 +71,12 @@ type failure struct {
 // load reads the state file. A reboot has reset every value.
 func (l *ledger) load() error {
 	l.saved = saved{l.host.BootID(), map[string]*entry{}, map[string]change.NetNamespace{}, nil}
-	file := filepath.Join(l.host.StateDir(), StateFile)
-	data, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	var s saved
-	if err == nil {
-		err = json.Unmarshal(data, &s)
-	}
+
+	s, err := host.LoadState[saved]("the record of original limits and weights", filepath.Join(l.host.StateDir(), StateFile))
 	if err != nil {
-		return host.SetAside("the record of original limits and weights", file, err)
+		return err
 	}
+
 	if s.BootID == l.BootID {
 		maps.DeleteFunc(s.Entries, func(_ string, e *entry) bool { return e == nil })
 		maps.Copy(l.Entries, s.Entries)
@@ -95,11 +87,7 @@ func (l *ledger) load() error {
 }
 
 func (l *ledger) save() error {
-	data, err := json.Marshal(l.saved)
-	if err != nil {
-		return fmt.Errorf("encode original values: %w", err)
-	}
-	return host.WriteState(filepath.Join(l.host.StateDir(), StateFile), data)
+	return host.SaveState(filepath.Join(l.host.StateDir(), StateFile), l.saved)
 }
 
 // saveBaselines writes the file if they have changed. They are nil before the detector's first step.

@@ -40,7 +40,7 @@ type fixture struct {
 
 func newFixture(t testing.TB) *fixture { return &fixture{Node: *fakenode.NewNode(t)} }
 
-// testAgent connects a Manager to the shared components as package agent does. Faults and resizes are fakes.
+// testAgent connects a Manager to the shared components as package daemon does. Faults and resizes are fakes.
 type testAgent struct {
 	*Manager
 	cfg          testConfig

@@ -2,13 +2,9 @@ package placement
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"math"
-	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -83,24 +79,17 @@ func (ml *moveLog) path() string { return filepath.Join(ml.host.StateDir(), Move
 
 // load reads the last move. If the file is unreadable, the interval between moves restarts.
 func (ml *moveLog) load() {
-	m := new(moveRecord)
-	b, err := os.ReadFile(ml.path())
-	if err == nil {
-		err = json.Unmarshal(b, m)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	m, err := host.LoadState[moveRecord]("the record of the last move", ml.path())
+	if err != nil {
 		ml.log.Warn("cannot load the time of the last NodePool move", "component", "agent", "err", err)
-		m = &moveRecord{Began: time.Now(), Err: "cannot read the record of the move"}
+		m = moveRecord{Began: time.Now(), Err: "cannot read the record of the move"}
 	}
-	ml.last.Store(m)
+
+	ml.last.Store(&m)
 }
 
 func (ml *moveLog) save(m *moveRecord) error {
-	b, err := json.Marshal(m)
-	if err != nil {
-		return fmt.Errorf("encode the last move: %w", err)
-	}
-	return host.WriteState(ml.path(), b)
+	return host.SaveState(ml.path(), m)
 }
 
 // begin saves a move before it starts. The caller holds the node lock.

@@ -49,6 +49,7 @@ const pinRetention = 15 * time.Minute
 const memoryMigrateFile = "cpuset.memory_migrate"
 
 // readPins returns the records of a state directory, the oldest first.
+// A corrupted file stays in place, unlike other state files, because it alone has the original cpusets.
 func readPins(dir string) ([]pin, error) {
 	b, err := os.ReadFile(filepath.Join(dir, PinsFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -65,11 +66,7 @@ func readPins(dir string) ([]pin, error) {
 }
 
 func (ps *pinStore) save(pins []pin) error {
-	b, err := json.Marshal(pins)
-	if err != nil {
-		return fmt.Errorf("encode pins: %w", err)
-	}
-	return host.WriteState(filepath.Join(ps.host.StateDir(), PinsFile), b)
+	return host.SaveState(filepath.Join(ps.host.StateDir(), PinsFile), pins)
 }
 
 // record saves planned cpuset writes before they are applied. A manual pin stays manual until the

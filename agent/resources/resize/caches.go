@@ -3,13 +3,9 @@ package resize
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"sync"
@@ -174,12 +170,8 @@ func (ck *cacheKeeper) path() string { return filepath.Join(ck.host.StateDir(), 
 
 // load reads the saved cache sizes.
 func (ck *cacheKeeper) load() {
-	var all map[string]savedCache
-	b, err := os.ReadFile(ck.path())
-	if err == nil {
-		err = json.Unmarshal(b, &all)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	all, err := host.LoadState[map[string]savedCache]("the file of cache sizes", ck.path())
+	if err != nil {
 		ck.log.Warn("cannot load the saved cache sizes; restarted servers might keep their configured size", "component", "agent", "err", err)
 	}
 	ck.by = map[string]savedCache{}
@@ -191,11 +183,7 @@ func (ck *cacheKeeper) load() {
 
 // save writes the cache sizes to their state file. The caller holds mu.
 func (ck *cacheKeeper) save() error {
-	b, err := json.Marshal(ck.by)
-	if err != nil {
-		return fmt.Errorf("encode cache sizes: %w", err)
-	}
-	return host.WriteState(ck.path(), b)
+	return host.SaveState(ck.path(), ck.by)
 }
 
 // replaceCache replaces an entry, or deletes it if keep is false. It does nothing if the entry has

@@ -39,7 +39,7 @@ type fixture struct {
 
 func newFixture(t testing.TB) *fixture { return &fixture{Node: *fakenode.NewNode(t)} }
 
-// testAgent connects a Manager to the shared components as package agent does. Faults are fakes.
+// testAgent connects a Manager to the shared components as package daemon does. Faults are fakes.
 type testAgent struct {
 	*Manager
 	cfg          struct{ Pool pool.Rules }

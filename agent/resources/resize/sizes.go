@@ -2,12 +2,8 @@ package resize
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -145,13 +141,12 @@ func (ss *sizeStore) path() string { return filepath.Join(ss.host.StateDir(), Si
 // load reads the saved sizes. If the file is unreadable, the only effect is that restarted instances
 // lose their resize.
 func (ss *sizeStore) load() {
-	b, err := os.ReadFile(ss.path())
-	if errors.Is(err, fs.ErrNotExist) {
-		return
+	all, err := host.LoadState[[]savedSize]("the size file", ss.path())
+	if err != nil {
+		ss.log.Warn("cannot load the saved sizes; restarted instances might lose their resize", "component", "agent", "err", err)
 	}
-	if err == nil {
-		err = json.Unmarshal(b, &ss.all)
-	}
+
+	ss.all = all
 	for i := range ss.all {
 		s := &ss.all[i]
 		s.Seen = time.Now() // agent downtime does not count as absence
@@ -160,9 +155,6 @@ func (ss *sizeStore) load() {
 		}
 	}
 	ss.publishBypassed()
-	if err != nil {
-		ss.log.Warn("cannot load the saved sizes; restarted instances might lose their resize", "component", "agent", "err", err)
-	}
 }
 
 // record saves the new and the original limits of an instance. The caller holds the node lock.
@@ -222,11 +214,7 @@ func (ss *sizeStore) correct(r *Operation, size cgroup.Size) error {
 
 func (ss *sizeStore) save() error {
 	ss.publishBypassed()
-	b, err := json.Marshal(ss.all)
-	if err != nil {
-		return fmt.Errorf("encode sizes: %w", err)
-	}
-	return host.WriteState(ss.path(), b)
+	return host.SaveState(ss.path(), ss.all)
 }
 
 // matches reports whether the limits match the saved size.

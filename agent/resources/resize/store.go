@@ -5,10 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -105,17 +103,9 @@ func (st *operationStore) path() string { return filepath.Join(st.host.StateDir(
 
 // load reads the saved resizes.
 func (st *operationStore) load() {
-	b, err := os.ReadFile(st.path())
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
-	var all []Operation
-	if err == nil {
-		err = json.Unmarshal(b, &all)
-	}
+	all, err := host.LoadState[[]Operation]("the resize file", st.path())
 	if err != nil {
-		st.log.Error("cannot resume earlier resizes; the instances keep their current size", "component", "agent",
-			"err", host.SetAside("the resize file", st.path(), err))
+		st.log.Error("cannot resume earlier resizes; the instances keep their current size", "component", "agent", "err", err)
 		return
 	}
 	now := time.Now()

@@ -1,12 +1,8 @@
 package writer
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"sync"
 	"time"
 
@@ -80,26 +76,17 @@ func (t *pendingUpdates) read() error {
 		return nil
 	}
 	t.by = map[string]pendingUpdate{}
-	b, err := os.ReadFile(t.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	var kept map[string]pendingUpdate
-	if err == nil {
-		err = json.Unmarshal(b, &kept)
-	}
+
+	kept, err := host.LoadState[map[string]pendingUpdate]("the file of pending runtime updates", t.path)
 	if err != nil {
-		return fmt.Errorf("read pending runtime updates: %w", err)
+		return err
 	}
+
 	maps.Copy(t.by, kept)
 	return nil
 }
 
 // write saves the queue. The caller holds mu.
 func (t *pendingUpdates) write() error {
-	b, err := json.Marshal(t.by)
-	if err != nil {
-		return fmt.Errorf("encode pending runtime updates: %w", err)
-	}
-	return host.WriteState(t.path, b)
+	return host.SaveState(t.path, t.by)
 }

@@ -16,7 +16,7 @@ const (
 )
 
 // starts maps the first keyword of a statement to its effect. The kernel classifies the first statement
-// of a text in the same way (see Audit in package bpf).
+// of a text in the same way (see Audit in package probe).
 var starts = effectsByKeyword(map[Deeds]string{
 	Reads:  "select with values table declare show explain describe desc help fetch move close handler " + tidbWrappers,
 	Writes: "insert update delete replace merge call execute exec do copy load",

@@ -9,7 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
-// Reserved digest numbers, which match those in package bpf. The kernel assigns all of them except
+// Reserved digest numbers, which match those in package probe. The kernel assigns all of them except
 // NumberOther. Regular digests are numbered from FirstNumber.
 const (
 	NumberNone      uint32 = 1

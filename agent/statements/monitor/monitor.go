@@ -229,7 +229,7 @@ func watched(in *state.Instance, p state.StatementsPolicy) probe.Watched {
 	return w
 }
 
-// auditClass translates a policy's classes for package bpf.
+// auditClass translates a policy's classes for package probe.
 func auditClass(a state.Audit) probe.AuditClass {
 	var c probe.AuditClass
 	for from, to := range map[state.Audit]probe.AuditClass{
