@@ -14,7 +14,7 @@ const (
 )
 
 // drainHelp is the help text about packets that are still queued when a fault ends. See drainLimit in
-// package bpf.
+// package network.
 const drainHelp = " When the fault ends, delayed packets have up to 2s to drain; any that remain are dropped."
 
 func netDelay() Kind {

@@ -6,13 +6,14 @@ import (
 	"go/parser"
 	"go/token"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 const metricsIntro = `# Metrics reference
@@ -65,8 +66,7 @@ func metricRow(name, typ, help string, labels []string) string {
 // does not reveal the type of a metric that has no series yet.
 func controllerMetricRows(t *testing.T) string {
 	t.Helper()
-	components, err := filepath.Glob("../controller/internal/*/*.go")
-	require.NoError(t, err)
+	components := contract.Sources(t, "../controller")
 	var nodes []ast.Node
 	const general = "../controller/daemon/wiring/metrics.go" // its metrics come first
 	components = slices.DeleteFunc(components, func(path string) bool { return path == general })

@@ -35,7 +35,7 @@ type victim struct {
 }
 
 // TestHostileClientsOfARunningAgent has an agent that audits everything, and real servers that
-// get what is no conversation. Package bpf has each case by itself, and larger.
+// get what is no conversation. Package probe has each case by itself, and larger.
 func TestHostileClientsOfARunningAgent(t *testing.T) {
 	n := newNode(t)
 	metrics, records := fmt.Sprintf("127.0.0.1:%d", dbserver.Port(t)), filepath.Join(n.dir, "records")

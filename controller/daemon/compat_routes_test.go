@@ -32,7 +32,7 @@ func TestCompatRoutes(t *testing.T) {
 	}
 	sources, err := filepath.Glob("*.go")
 	require.NoError(t, err)
-	components, err := filepath.Glob("internal/*/*.go")
+	components, err := filepath.Glob("../*/*/*.go")
 	require.NoError(t, err)
 	route := regexp.MustCompile(`\.Handle(?:Func)?\("(([A-Z]+) (/[^"]*))"`)
 	var facts []string

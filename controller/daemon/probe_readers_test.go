@@ -14,7 +14,7 @@ import (
 // What a database says about itself may only make the controller more cautious, so few files may read it.
 func TestOnlyListedFilesReadActiveProbes(t *testing.T) {
 	var readers []string
-	for _, pattern := range []string{"*.go", "fleet/*.go", "internal/*/*.go"} {
+	for _, pattern := range []string{"*.go", "../policy/*.go", "../*/*/*.go"} {
 		names, err := filepath.Glob(pattern)
 		require.NoError(t, err)
 		require.NotEmpty(t, names, pattern)
@@ -33,9 +33,9 @@ func TestOnlyListedFilesReadActiveProbes(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t, []string{
-		"fleet/fingerprint.go", "internal/inventory/probes.go", "internal/policy/probes.go", "internal/policy/health.go",
-		"internal/inventory/copies.go", "internal/inventory/inventory.go",
-		"internal/inspect/cluster_checks.go", "internal/inspect/instance_checks.go", // these only report
-		"internal/diagnosis/database.go", // this only shows the lag
+		"../cluster/fleet/fingerprint.go", "../cluster/inventory/probes.go", "../policy/probes.go", "../policy/health.go",
+		"../cluster/inventory/copies.go", "../cluster/inventory/inventory.go",
+		"../queries/inspect/cluster_checks.go", "../queries/inspect/instance_checks.go", // these only report
+		"../queries/diagnosis/database.go", // this only shows the lag
 	}, readers)
 }

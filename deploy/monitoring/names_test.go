@@ -2,12 +2,13 @@ package monitoring
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 // foreignNames are served by Prometheus itself or by the Go library in the agent.
@@ -26,8 +27,7 @@ func served(t *testing.T) map[string]string {
 		names[m[1]] = m[2]
 	}
 	require.Greater(t, len(names), 30)
-	sources, err := filepath.Glob("../../controller/internal/*/*.go")
-	require.NoError(t, err)
+	sources := contract.Sources(t, "../../controller")
 	b = nil
 	for _, path := range sources {
 		source, err := os.ReadFile(path)

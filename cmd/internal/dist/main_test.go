@@ -18,7 +18,7 @@ func TestBuildPackagesProgramsThatReportTheVersion(t *testing.T) {
 	const program = "package main\n\nvar version string\n\nfunc main() { print(version) }\n"
 	t.Chdir(source)
 	for file, content := range map[string]string{
-		"go.mod": "module example.com/stand-in\n", "LICENSE": "license\n", "cmd/mooringctl/node/main.go": program,
+		"go.mod": "module example.com/stand-in\n", "LICENSE": "license\n", "cmd/mooringctl/main.go": program,
 		"cmd/mooring-agent/main.go": program, "cmd/mooring-controller/main.go": program,
 	} {
 		require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))

@@ -27,7 +27,7 @@ import (
 
 // compatRoot builds the command tree as run does.
 func compatRoot() *cobra.Command {
-	root := (&client{out: io.Discard}).root()
+	root := (&client{out: io.Discard, version: "dev"}).root()
 	root.AddCommand(certsCommand(io.Discard), kubeCommand("dev", io.Discard, io.Discard))
 	return root
 }

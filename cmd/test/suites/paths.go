@@ -24,21 +24,21 @@ var (
 	faults   = rollback.and(code("chaos", "bpf", "agent/faults/exhaust", "agent/system/devmapper", "agent/faults/reboot", "agent/system/command"))
 	// kernelFacing is the code whose behavior depends on the kernel.
 	kernelFacing = statements.and(limits, placement, faults, code("agent/node/discovery", "agent/system/proc", "agent/system/usage", "agent/system/safefile",
-		"agent/resources/isolation", "bpf/runqueue", "agent/system/safefile", "agent/system/proc", "cmd/mooring-agent"))
+		"agent/resources/isolation", "cmd/mooring-agent"))
 	// nodeFacing is the code whose behavior depends on the kubelet and the container runtime.
-	nodeFacing = limits.and(code("agent/system/cri", "agent/node/discovery", "agent/node/kubelet", "agent/node/kubelet", "agent/resources/placement"))
+	nodeFacing = limits.and(code("agent/system/cri", "agent/node/discovery", "agent/node/kubelet", "agent/resources/placement"))
 
-	installer = code("deploy", "cmd/mooringctl/install", "cmd/mooringctl/install/certs", "controller/api/v1alpha1", "controller/api/crds",
-		"controller/admission/celrules", "controller/admission/webhook", "controller/api/crds")
+	installer = code("deploy", "cmd/mooringctl/install", "controller/api/v1alpha1", "agent/api/crdtypes", "controller/api/crds",
+		"controller/admission/celrules", "controller/admission/webhook")
 	// stored is the code that reads what an earlier release has written or sent.
 	stored = code("agent/api/agentpb", "agent/node/journal", "agent/api/change", "agent/api/trend", "agent/storage/history",
-		"agent/storage/recordstore", "agent/node/policy", "controller/api/v1alpha1", "controller/cluster/fleet")
+		"agent/storage/recordstore", "agent/node/policy", "controller/api/v1alpha1", "agent/api/crdtypes", "controller/cluster/fleet")
 	drills = code("controller/drills/experiment", "controller/safety/disruption", "controller/cluster/inventory",
 		"controller/policy", "controller/drills/canary", "controller/report", "agent/api/operators", "deploy/scenarios")
 
-	vm          = code("cmd/test/vm/vmtest", "cmd/test/vm/testcache", "cmd/test/kit/dbserver")
+	vm          = code("cmd/test/vm/vmtest", "cmd/test/vm/testcache", "cmd/test/kit/dbserver", "cmd/test/kit/kerneltest", "cmd/test/setup.sh")
 	vmBed       = vm.and(code("cmd/test/vm/bed", "cmd/test/kit/lab"))
-	testBed     = code("cmd/test/testbed", "cmd/test/testbed/expect", "cmd/test/kit/rig")
+	testBed     = code("cmd/test/testbed", "cmd/test/kit/rig", "cmd/test/kit/apiserver")
 	e2eRig      = code("cmd/test/e2e")
 	driverTests = tests("cmd/test/drivers", "cmd/test/dbservers")
 )

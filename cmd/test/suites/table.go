@@ -26,14 +26,14 @@ func table() []suite {
 // hostSuites need no virtual machine, or one for a few tests.
 func hostSuites() []suite {
 	pages := tests("controller/web/page", "controller/report", "controller/web/server").and(code("cmd/test/kit/browser", "controller/api/query"))
-	extender := code("controller/resources/nodepool", "controller/resources/nodepool", "controller/cluster/inventory").and(tests("cmd/test/bench/scale"))
+	extender := code("controller/resources/nodepool", "controller/cluster/inventory").and(tests("cmd/test/bench/scale"))
 	runtime := code("agent/system/cri", "agent/resources/writer", "agent/resources/placement").and(tests("cmd/test/e2e/cluster"))
 	engines := statements.and(tests("bpf/probe", "agent/database/activeprobe", "agent/faults/exhaust", "agent/node/discovery", "agent/database/servercache", "controller/drills/canary"))
-	diskWaits := probe.and(driverTests, code("agent/diagnosis/explain", "agent/system/usage"))
+	diskWaits := probe.and(driverTests, code("agent/diagnosis", "agent/system/usage"))
 	gateways := statements.and(driverTests, code("agent/database/activeprobe", "agent/node/discovery"))
-	panels := code("exporter", "deploy/monitoring", "cmd/internal/metricsauth", "cmd/test/monitoring", "cmd/test/monitoring/panels")
+	panels := code("exporter", "deploy/monitoring", "cmd/internal/metricsauth", "cmd/test/monitoring")
 	distributed := drills.and(scenarioFiles("*_test.go"),
-		code("agent/database/activeprobe", "agent/diagnosis/explain", "agent/api/state", "agent/database/tikv", "controller/queries/diagnosis"))
+		code("agent/database/activeprobe", "agent/diagnosis", "agent/api/state", "agent/database/tikv", "controller/queries/diagnosis"))
 	parsers := tests("agent/sql/sqltext", "agent/sql/sqlmatch", "agent/sql/sqlshape", "agent/statements/session", "agent/statements/record",
 		"agent/database/activeprobe", "agent/system/cgroup", "agent/node/discovery", "agent/system/proc", "agent/node/journal", "bpf/probe", "cmd/mooringctl/importer")
 
@@ -66,7 +66,7 @@ func vmSuites() []suite {
 	crash := faults.and(vmBed, code("cmd/test/vm/crash", "agent/system/cgroup"))
 
 	return []suite{
-		{"demo", release, "make demo", 4, asRoot, demo.and(code("agent/diagnosis/explain", "cmd/mooringctl/*.go", "cmd/mooringctl/screen"))},
+		{"demo", release, "make demo", 4, asRoot, demo.and(code("agent/diagnosis", "cmd/mooringctl/node", "cmd/mooringctl/screen"))},
 		{"kernel", release, "make test-kernel", 35, asRoot, kernelTests},
 		{"core-5.10", release, "make test-core KERNEL=5.10", 8, asRoot, coreTests},
 		{"core-6.12", release, "make test-core KERNEL=6.12", 7, asRoot, coreTests},

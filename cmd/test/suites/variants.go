@@ -6,7 +6,7 @@ import "slices"
 // has changed, so it lists the code that differs there, and no shared rig.
 
 func hostVariants() []suite {
-	concurrent := code("agent/daemon/agent.go", "agent/node/snapshot", "agent/node/snapshot", "controller/cluster/fleet", "controller/daemon/wiring")
+	concurrent := code("agent/daemon/agent.go", "agent/node/snapshot", "controller/cluster/fleet", "controller/daemon/wiring")
 	tidb := code("bpf/probe/headers/mysql", "bpf/probe/headers/held", "cmd/test/dbservers/tidb")
 	servers := code("bpf/probe/headers/tls", "bpf/probe/tls_library.go").and(tests("bpf/probe/servers_kernel_test.go"))
 	olderAPI := code("cmd/mooringctl/install", "controller/admission/celrules", "deploy/helm/mooring/templates")
@@ -25,14 +25,14 @@ func hostVariants() []suite {
 func vmVariants() []suite {
 	withOldKernel := []need{root, oldKernel}
 	watchdog := code("agent/node/keeper", "agent/node/journal")
-	networkFaults := code("bpf/netfault*")
-	oldHooks := code("bpf/*legacy*", "agent/system/safefile", "agent/system/proc")
+	networkFaults := code("bpf/network")
+	oldHooks := code("bpf/network/*legacy*", "agent/system/safefile", "agent/system/proc")
 
 	return slices.Concat([]suite{
 		{"vm-runner", variant, "make vmtest-test", 5, asRoot, tests("cmd/test/vm/vmtest/*.go")},
 		{"vm-slow", variant, "make test-vm-slow", 40, asRoot, code("agent/system/pages", "agent/faults/reboot", "agent/database/servercache")},
 		{"vm-v1", variant, "make test-vm-v1 KERNEL=5.10", 15, asRoot, code("agent/system/cgroup")},
-		{"vm-arm64", variant, "make test-vm ARCH=arm64 KERNEL=6.12", 30, asRoot, code("bpf/*arm64*", "bpf/probe/*arm64*")},
+		{"vm-arm64", variant, "make test-vm ARCH=arm64 KERNEL=6.12", 30, asRoot, code("bpf/*/*arm64*")},
 		{"hosts", variant, "make hosts-test", 20, asRoot, oldHooks.and(code("cmd/test/vm/hosts", "deploy/standalone"))},
 		{"systemd", variant, "make systemd-test", 30, asRoot, code("agent/system/systemd", "agent/resources/writer")},
 		{"soak-resizes", variant, "make soak SOAKFLAGS='--cycles 0'", 40, asRoot, code("cmd/test/vm/soak", "agent/node/journal", "agent/system/cgroup")},
@@ -59,7 +59,7 @@ func clusterVariants() []suite {
 		{"e2e-docker", variant, "make e2e PROFILE=docker", 40, withConda, runtime},
 		{"e2e-runtime", variant, acts("less-memory,cri,quiet-hours,clock,stays-down"), 25, asRoot, code("agent/system/cri", "agent/resources/resize")},
 		{"e2e-isolation", variant, acts("isolation"), 15, asRoot, code("agent/resources/isolation")},
-		{"e2e-own-cpus", variant, acts("own-cpus -cpus 6"), 15, asRoot, code("agent/node/kubelet", "agent/node/kubelet")},
+		{"e2e-own-cpus", variant, acts("own-cpus -cpus 6"), 15, asRoot, code("agent/node/kubelet")},
 		{"e2e-growth", variant, acts("autoscale,full-node"), 25, asRoot, code("controller/resources/autoscale", "controller/resources/resize")},
 		{"e2e-agent-writer", variant, acts("readmission,agent-writer"), 18, asRoot, code("agent/resources/writer")},
 		{"failover-whole", variant, "make failover-test", 50, withConda, code("cmd/test/e2e/failover", "controller/drills/canary", "deploy/scenarios")},

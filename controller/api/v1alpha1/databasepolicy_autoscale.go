@@ -63,6 +63,7 @@ type Autoscale struct {
 	Volume *VolumeBounds `json:"volume,omitempty"`
 	// shrinkAfter is how long CPU usage must stay low before the limit is reduced. Defaults to 15m.
 	// +optional
+	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('30s') && duration(self) <= duration('168h')",message="must be from 30s to 168h"
 	// +kubebuilder:validation:Type=string

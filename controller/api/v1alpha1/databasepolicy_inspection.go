@@ -26,17 +26,20 @@ type InspectionSpec struct {
 	Forbid []SchemaFeature `json:"forbid,omitempty"`
 	// unusedAfter is how long an account, allowlist entry or index must be observed without use. Defaults to 720h.
 	// +optional
+	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^[1-9][0-9]{0,3}[smh]$`
 	// +kubebuilder:validation:Type=string
 	UnusedAfter crdtypes.Duration `json:"unusedAfter,omitempty"`
 	// lookback is the period of the checks of logins and of the workload. Defaults to 24h.
 	// +optional
+	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^[1-9][0-9]{0,3}[smh]$`
 	// +kubebuilder:validation:Type=string
 	Lookback crdtypes.Duration `json:"lookback,omitempty"`
 	// maxBackupAge is the highest age of the last successful backup. Defaults to 26h for the grades Core and
 	// Important, and otherwise to 192h.
 	// +optional
+	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^[1-9][0-9]{0,3}[smh]$`
 	// +kubebuilder:validation:Type=string
 	MaxBackupAge crdtypes.Duration `json:"maxBackupAge,omitempty"`

@@ -8,6 +8,7 @@ import (
 type LatencyObjective struct {
 	// latency is a whole number of us, ms or s, such as 20ms, from 100us to 59s.
 	// +required
+	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([1-9][0-9]{2,3}us|[1-9][0-9]{0,3}ms|([1-9]|[1-5][0-9])s)$`
 	// +kubebuilder:validation:Type=string
 	Latency crdtypes.Duration `json:"latency"`
