@@ -5,10 +5,7 @@ package trendfile
 import (
 	"bytes"
 	"encoding/gob"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/mooring-dev/mooring/agent/node/host"
@@ -38,20 +35,13 @@ func (f File) path() string {
 
 // Load restores the data, if there is any. It sets a corrupted file aside.
 func (f File) Load() error {
-	data, err := os.ReadFile(f.path())
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-
-	if err != nil {
-		return fmt.Errorf("read trends: %w", err)
-	}
-
-	var stored contents
-
-	err = gob.NewDecoder(bytes.NewReader(data)).Decode(&stored)
-	if err != nil {
-		return host.SetAside("the trend file", f.path(), err)
+	stored, err := host.DecodeState("the trend file", f.path(), func(data []byte) (*contents, error) {
+		var stored contents
+		err := gob.NewDecoder(bytes.NewReader(data)).Decode(&stored)
+		return &stored, err
+	})
+	if stored == nil {
+		return err
 	}
 
 	f.Book.RestoreDays(stored.Days)
