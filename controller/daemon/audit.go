@@ -9,9 +9,9 @@ import (
 )
 
 func (c *Controller) registerAudit() {
-	c.auditor = &inspect.Auditor{
+	auditor := &inspect.Auditor{
 		Inspector: c.r.Inspector, Agents: c.fleet, Kube: c.r.Kube,
 		Versions: func(kind schema.GroupKind) (*meta.RESTMapping, error) { return c.r.Kube.RESTMapper().RESTMapping(kind) },
 	}
-	c.r.Queries[v1alpha1.QueryAudit] = c.auditor.Answer
+	c.r.Queries[v1alpha1.QueryAudit] = auditor.Answer
 }

@@ -30,7 +30,6 @@ import (
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 	"github.com/mooring-dev/mooring/controller/drills/archive"
 	"github.com/mooring-dev/mooring/controller/drills/experiment"
-	"github.com/mooring-dev/mooring/controller/queries/inspect"
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
 	"github.com/mooring-dev/mooring/controller/web/server"
 )
@@ -98,7 +97,7 @@ type Prometheus struct {
 
 // Controller watches and reconciles Mooring's resources.
 type Controller struct {
-	auditor  *inspect.Auditor
+	pages    server.Reader
 	opts     Options
 	log      *slog.Logger
 	registry *prometheus.Registry
@@ -233,11 +232,11 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	})
 	defer cancel(nil) // must run before wg.Wait
 	if c.opts.Page != nil {
-		site, err := server.NewServer(c.opts.Config, c.r.Kube, c.fleet, c.r.Inventory, c.r.Liveness, c.currentLeader, c.opts.Namespace, c.log)
+		site, err := server.NewServer(c.opts.Config, c.pages, c.currentLeader, c.opts.Namespace, c.log)
 		if err != nil {
 			return err
 		}
-		site.Audit = c.auditor.Audit
+		site.Queries = c.r.Queries
 		wg.Go(func() {
 			if err := site.Serve(ctx, c.opts.Page); err != nil {
 				cancel(fmt.Errorf("serve the web UI: %w", err))

@@ -36,9 +36,16 @@ func (c *Controller) registerDiagnosis() {
 	}
 	c.r.Queries[v1alpha1.QueryRecords] = service.HandleRecords
 	c.r.Queries[v1alpha1.QueryMetrics] = c.answerMetrics
-	pages := server.Reader{Kube: c.r.Kube, Agents: c.fleet, Inventory: c.r.Inventory, Liveness: c.r.Liveness}
-	c.r.Queries[v1alpha1.QueryFleet], c.r.Queries[v1alpha1.QueryPeriod] = pages.Answer, pages.Answer
-	c.r.Queries[v1alpha1.QueryDatabase] = pages.Answer
+
+	c.pages = server.Reader{
+		Kube:      c.r.Kube,
+		Agents:    c.fleet,
+		Inventory: c.r.Inventory,
+		Liveness:  c.r.Liveness,
+	}
+	for _, t := range []v1alpha1.QueryType{v1alpha1.QueryFleet, v1alpha1.QueryNodes, v1alpha1.QueryPeriod, v1alpha1.QueryDatabase} {
+		c.r.Queries[t] = c.pages.Answer
+	}
 }
 
 // compareShards runs until ctx ends.

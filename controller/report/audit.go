@@ -4,9 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	g "maragu.dev/gomponents"
-	h "maragu.dev/gomponents/html"
 )
 
 // CheckExempt is the outcome of a check whose violations the policy accepts.
@@ -124,30 +121,4 @@ func (a *Audit) ChangesTitle() string {
 	default:
 		return "Changes since " + since
 	}
-}
-
-func (a *Audit) section() g.Node {
-	var changes g.Group
-	for _, c := range a.Changes {
-		changes = append(changes, h.Li(moment(c.Time, time.RFC3339), g.Text(" "+c.Description())))
-	}
-	return g.Group{
-		h.H3(g.Textf("Audit: %d of 100", a.Score)),
-		g.If(!a.ReadAt.IsZero(), soft("The servers were read at %s or later.", a.ReadAt.UTC().Format(time.RFC3339))),
-		table("checks", []string{"Check", "Evidence"}, g.Map(a.Checks, AuditCheck.row)),
-		h.H3(g.Text(a.ChangesTitle())), g.If(changes != nil, h.Ul(changes)),
-	}
-}
-
-func (c AuditCheck) row() g.Node {
-	items := g.Group{g.Map(c.Items, AuditItem.line), g.If(c.Omitted > 0, h.Li(g.Text(c.More()))), g.Map(c.Exempt, AuditItem.line)}
-	return h.Tr(h.Class(string(c.Result)),
-		h.Td(h.B(g.Text(c.Name)), soft("%s: %s, weight %d", c.Group, c.Result, c.Weight)),
-		h.Td(g.Map(c.Evidence, func(line string) g.Node { return h.P(g.Text(line)) }),
-			g.If(len(c.Items)+c.Omitted+len(c.Exempt) > 0, h.Ul(items)), g.If(c.Remedy != "", soft("Remedy: %s", c.Remedy))))
-}
-
-func (i AuditItem) line() g.Node {
-	code := func(text string) g.Node { return g.If(text != "", h.P(h.Code(g.Text(text)))) }
-	return h.Li(h.B(g.Text(i.Object)), g.Text(": "+i.Description()), code(i.Statement), code(i.Remedy))
 }

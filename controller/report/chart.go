@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -66,7 +67,7 @@ func (t *Target) charts(r *Report) []chart {
 			curves = append(curves, curve{c.names[i], f, t.Steps})
 		}
 		d := a.chart(c.title, r.Lasted, curves...)
-		d.Label = strings.Join(t.changed(c.lines...), "; ")
+		d.Label = cmp.Or(strings.Join(t.changed(c.lines...), "; "), d.Label)
 		out = append(out, d)
 	}
 	if d := t.loadChart(a, r.Lasted); len(d.Lines) > 0 {
@@ -82,20 +83,27 @@ type curve struct {
 	steps []guard.Step
 }
 
+func (c curve) peak() (highest float64) {
+	for _, s := range c.steps {
+		highest = max(highest, s.Figures[c.of])
+	}
+	return highest
+}
+
 // chart lays out curves on a shared scale, in the unit of the first curve. It shades the fault period,
 // whose duration in seconds is lasted.
 func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 	d := chart{Title: title, Fault: coordinate(a.x(0)), Width: coordinate(max(2, a.x(lasted)-a.x(0)))}
 	for _, c := range curves {
-		for _, s := range c.steps {
-			a.top = max(a.top, s.Figures[c.of])
-		}
+		a.top = max(a.top, c.peak())
 	}
 	of := curves[0].of
 	a.top = ceiling(of, a.top)
+	d.Label = title
 	for i, c := range curves {
 		if path := a.path(c.steps, c.of); path != "" {
 			d.Lines = append(d.Lines, line{c.name, string('a' + rune(i)), path})
+			d.Label += "; " + strings.TrimSpace(c.name+" at most "+of.Text(guard.Figures{of: c.peak()}))
 		}
 	}
 	for _, share := range []float64{0, 0.5, 1} {
@@ -103,17 +111,6 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 	}
 	d.Along = a.timeTicks()
 	return d
-}
-
-// Charts draws the metrics of an instance without a fault period. from and to are in seconds, on the
-// same scale as Step.At.
-func Charts(steps []guard.Step, from, to float64) g.Node {
-	t := Target{Steps: steps}
-	all := t.charts(&Report{From: from, To: to})
-	for i := range all {
-		all[i].Width = "0"
-	}
-	return h.Div(h.Class("charts"), g.Map(all, func(c chart) g.Node { return h.Figure(c.caption(), c.draw()) }))
 }
 
 // axis converts times and values to chart coordinates.
@@ -187,7 +184,8 @@ func formatOffset(s float64) string {
 	return sign + units.Number(s) + " s"
 }
 
-// ceiling rounds v up to a round number for the top of the y axis. Memory uses binary units.
+// ceiling rounds v up to a round number for the top of the y axis, of which v fills at least three quarters. Memory
+// uses binary units.
 func ceiling(f guard.Figure, v float64) float64 {
 	unit := 1.0
 	if f == guard.MemoryInUse {
@@ -199,8 +197,8 @@ func ceiling(f guard.Figure, v float64) float64 {
 		return 1
 	}
 	size := math.Pow(10, math.Floor(math.Log10(v/unit)))
-	for _, n := range []float64{1, 2, 4, 5, 8, 10} {
-		if n*size*unit >= v {
+	for _, n := range []float64{1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10} {
+		if n*size*unit >= v*(1-1e-6) { // a float32 can be a little above a round value
 			return n * size * unit
 		}
 	}
@@ -248,7 +246,7 @@ func (c chart) draw() g.Node {
 		}
 		return g.El(name, in)
 	}
-	return h.SVG(g.Attr("viewBox", fmt.Sprintf("0 0 %d %d", chartWidth, chartHeight)), h.Role("img"), h.Aria("label", c.Label),
+	return h.SVG(g.Attr("viewBox", fmt.Sprintf("0 0 %d %d", chartWidth, chartHeight)), h.Role("img"), h.Aria("label", cmp.Or(c.Label, c.Title)),
 		shape("rect", "class", "fault", "x", c.Fault, "y", coordinate(chartTop), "width", c.Width, "height", coordinate(chartEnd-chartTop)),
 		g.Map(c.Up, func(t tick) g.Node {
 			return g.Group{

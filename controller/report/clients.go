@@ -186,7 +186,7 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 		return impactf(ImpactUnknown, "the fault had no hits on %s", o.pod)
 	}
 	if o.fault.hitsStatements() && t.Hits > 0 {
-		return impactf(Affected, "the fault hit %d statements on %s", t.Hits, o.pod)
+		return impactf(Affected, "the fault hit %s on %s", units.Counted(t.Hits, "statement"), o.pod)
 	}
 
 	// An Undisturbed recovery state means that the change was harmless, such as a promotion.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -105,7 +106,7 @@ func Beside(name, other string, one, two *Report) g.Node {
 		f := c.lines[0]
 		var both []curve
 		for i, r := range []*Report{one, two} {
-			own := curve{name: []string{name, other}[i], of: f}
+			own := curve{name: []string{"first run", "second run"}[i], of: f}
 			if t := r.mostAffected(f, f != guard.Rate); t != nil {
 				own.steps = t.Steps
 			}
@@ -113,8 +114,15 @@ func Beside(name, other string, one, two *Report) g.Node {
 		}
 		all = append(all, a.chart(c.title, max(one.Lasted, two.Lasted), both...))
 	}
+
+	rows := Table(one, two)
+	for _, row := range rows {
+		for i := range row {
+			row[i] = WithReadableTimes(row[i], time.UTC)
+		}
+	}
 	return g.Group{
-		table("", []string{"", name, other}, g.Map(Table(one, two), func(line []string) g.Node {
+		table("", []string{"", "First run: " + name, "Second run: " + other}, g.Map(rows, func(line []string) g.Node {
 			return h.Tr(h.Th(g.Text(line[0])), cell(line[1]), cell(line[2]))
 		})),
 		chartGrid(all),

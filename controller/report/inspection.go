@@ -1,13 +1,8 @@
 package report
 
 import (
-	"fmt"
-	"io"
 	"strings"
 	"time"
-
-	g "maragu.dev/gomponents"
-	h "maragu.dev/gomponents/html"
 )
 
 // Inspection is the result of kubectl mooring inspect.
@@ -88,40 +83,4 @@ func (c InspectedCluster) LowestScore() int {
 // AllChecksWith is ChecksWith for the cluster's checks and those of its audit.
 func (c InspectedCluster) AllChecksWith(result CheckResult) string {
 	return strings.Trim(c.ChecksWith(result)+", "+c.Audit.ChecksWith(result), ", ")
-}
-
-// HTML writes the inspection as one self-contained page.
-func (in *Inspection) HTML(w io.Writer) error {
-	return htmlDocument("Database inspection",
-		h.Header(h.Small(moment(in.Time, time.RFC3339)), h.H1(g.Text("Database inspection"))),
-		h.Main(in.Content("")),
-	).Render(w)
-}
-
-// Content is the body of that page. address is the page's own if it has a base element, and otherwise empty.
-func (in *Inspection) Content(address string) g.Node {
-	var rows, sections g.Group
-	for i, c := range in.Clusters {
-		id, audit := fmt.Sprint("cluster-", i), g.Node(nil)
-		scores := g.Group{h.B(g.Textf("%d", c.Score))}
-		if c.Audit != nil {
-			scores, audit = append(scores, soft("audit %d", c.Audit.Score)), c.Audit.section()
-		}
-		rows = append(rows, h.Tr(h.Td(scores), h.Td(h.A(h.Href(address+"#"+id), g.Text(c.Title()))),
-			cell(c.AllChecksWith(CheckFailed)), cell(c.AllChecksWith(CheckUnknown))))
-		sections = append(sections, h.H2(h.ID(id), g.Textf("%s: %d of 100", c.Title(), c.Score)),
-			table("checks", []string{"Check", "Evidence"}, g.Map(c.Checks, InspectionCheck.row)), audit)
-	}
-	return g.Group{
-		soft("A score is the weighted share of passed checks. What could not be checked earns no points."),
-		table("checks", []string{"Score", "Cluster", "Failed", "Not checked"}, rows),
-		list("Not checked, because no policy applies", in.Undeclared, g.Text),
-		sections,
-	}
-}
-
-func (c InspectionCheck) row() g.Node {
-	return h.Tr(h.Class(string(c.Result)),
-		h.Td(h.B(g.Text(c.Name)), soft("%s, weight %d", c.Result, c.Weight)),
-		h.Td(list("", c.Evidence, g.Text), g.If(c.Remedy != "", soft("Remedy: %s", c.Remedy))))
 }

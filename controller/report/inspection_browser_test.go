@@ -22,7 +22,8 @@ func TestInspectionInABrowser(t *testing.T) {
 		Target string
 	}
 	browser.Measure(t, page.String(), 390,
-		`({width: d.documentElement.scrollWidth, target: all(all("a")[0].getAttribute("href"))[0].textContent})`, &got)
+		`({width: d.documentElement.scrollWidth, target: d.body.innerText})`, &got)
 	require.Equal(t, 390, got.Width, "the page fits on a phone")
 	require.Contains(t, got.Target, "0 of 100")
+	require.Contains(t, got.Target, "replication-lag")
 }

@@ -99,7 +99,8 @@ func TestTwoRunsAreInOneChart(t *testing.T) {
 	var b strings.Builder
 	require.NoError(t, Beside("monday", "<b>tuesday", once, again).Render(&b))
 	_, texts := outline(t, b.String())
-	require.Contains(t, texts, "Statements per second\nmonday\n<b>tuesday\n")
+	require.Contains(t, texts, "First run: monday\nSecond run: <b>tuesday\n")
+	require.Contains(t, texts, "Statements per second\nfirst run\nsecond run\n")
 	require.Contains(t, texts, "duration\n60 s\n2 min\n")
 	require.Contains(t, texts, "+2 min", "the chart has room for the longer one")
 	require.Equal(t, 2*(len(charts)-3), strings.Count(b.String(), "<path"), "both runs have a line in each chart but the three of the network")

@@ -28,6 +28,11 @@ var ErrNoReply = errors.New("the controller did not reply: it is down, busy or o
 // ErrForbidden is part of the error for a user who may not create queries in a namespace.
 var ErrForbidden = errors.New("to get this permission, bind the ClusterRole mooring-diagnose with a RoleBinding")
 
+// ReplyError is the controller's reason for not answering a query, such as an unknown name.
+type ReplyError string
+
+func (e ReplyError) Error() string { return string(e) }
+
 // Do sends a query and decodes the JSON of its reply. It waits 30 seconds if ctx has no deadline.
 func Do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
 	if _, bounded := ctx.Deadline(); !bounded {
@@ -64,7 +69,7 @@ func Do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.Di
 		return err
 	}
 	if q.Status.Error != "" {
-		return errors.New(q.Status.Error)
+		return ReplyError(q.Status.Error)
 	}
 	return open(key, q.Status.Reply, reply)
 }

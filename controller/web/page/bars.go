@@ -2,9 +2,7 @@ package page
 
 import (
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -60,35 +58,4 @@ func (n *Node) problems() string {
 		}
 	}
 	return strings.Join(out, ", ")
-}
-
-// maxBars limits the targets in a timeline. The table below the timeline lists all targets.
-const maxBars = 16
-
-// timeline shows when the fault was active on each target, and its deadline.
-func (c *Course) timeline(now time.Time) g.Node {
-	if c.Began.IsZero() {
-		return nil
-	}
-	from, to := c.Began, slices.MaxFunc([]time.Time{c.Deadline, c.Ended, c.Began.Add(time.Second)}, time.Time.Compare)
-	if !c.Over && now.After(to) {
-		to = now
-	}
-	at := func(t time.Time) float64 { return float64(t.Sub(from)) / float64(to.Sub(from)) }
-	middle := from.Add(to.Sub(from) / 2)
-	return h.Div(h.Class("timeline"),
-		g.Map(c.Targets[:min(len(c.Targets), maxBars)], func(t Target) g.Node {
-			if t.Began.IsZero() {
-				return h.Div(h.Small(g.Text(t.Pod+": not started")), bar("not started"))
-			}
-			until, label := t.Ended, "ended after "
-			if until.IsZero() {
-				until, label = now, "active for "
-			}
-			label += until.Sub(t.Began).Round(time.Second).String()
-			return h.Div(h.Small(g.Text(t.Pod+": "+label)), bar(label,
-				g.If(t.Ended.IsZero(), segment("planned", at(t.Began), at(c.Deadline))), segment("force", at(t.Began), at(until)), g.If(!c.Over, mark("now", at(now)))))
-		}),
-		h.P(h.Class("soft"), h.Span(g.Text(Stamp(from))), h.Span(g.Text(Stamp(middle))), h.Span(g.Text(Stamp(to)))),
-	)
 }

@@ -65,9 +65,12 @@ func (c chart) draw() g.Node {
 	c.areas = slices.DeleteFunc(slices.Clone(c.areas), func(s series) bool {
 		return peak(c.steps, s.figure) < top/400 // less than a pixel
 	})
+
+	// A limit far above the values would flatten them, so only the legend has it.
+	limit := peak(c.steps, cpuLimit)
+	limitAbove := limit > 1.25*top && slices.ContainsFunc(c.lines, func(s series) bool { return s.figure == cpuLimit })
 	c.lines = slices.DeleteFunc(slices.Clone(c.lines), func(s series) bool {
-		highest := peak(c.steps, s.figure)
-		return highest == 0 || s.figure == cpuLimit && highest > 20*top // such a limit would flatten the values
+		return peak(c.steps, s.figure) == 0 || s.figure == cpuLimit && limitAbove
 	})
 	for _, s := range c.lines {
 		top = max(top, peak(c.steps, s.figure))
@@ -77,6 +80,10 @@ func (c chart) draw() g.Node {
 	}
 	plot := report.NewPlot(c.view.length().Seconds(), c.unit, top)
 	paths, legend := c.paths(plot)
+	if limitAbove {
+		legend = append(legend, h.Span(g.Text("CPU limit: "+number(limit))))
+	}
+
 	class := "chart"
 	if c.wide {
 		class += " main"
@@ -138,10 +145,8 @@ func (c chart) gaps() (all g.Group) {
 
 func (c chart) valueAxis(top float64) (all g.Group) {
 	parts := 2.0
-	if first := fmt.Sprintf("%e", top)[0]; c.wide && (first == '1' || first == '5') {
-		parts = 5
-	} else if c.wide {
-		parts = 4
+	if c.wide {
+		parts = roundParts(top)
 	}
 	for i := 0.0; i <= parts; i++ {
 		y, label := percent(1-i/parts), valueText(c.unit, top*i/parts)
@@ -153,6 +158,17 @@ func (c chart) valueAxis(top float64) (all g.Group) {
 			shape("text", "value", g.Text(label), "x", "-6", "y", y, "dy", "4"))
 	}
 	return all
+}
+
+// roundParts returns the number of parts that divide a round value into round values.
+func roundParts(top float64) float64 {
+	switch fmt.Sprintf("%.1e", top)[:3] {
+	case "1.0", "2.5", "5.0":
+		return 5
+	case "1.5", "3.0", "6.0":
+		return 3
+	}
+	return 4
 }
 
 func (c chart) timeAxis() (all g.Group) {
@@ -212,8 +228,11 @@ func (c chart) data() g.Node {
 	return h.Data("chart", string(data))
 }
 
-// sparkline draws a small load chart, whose top is at least floor. Negative values are unknown.
-func sparkline(values []float32, floor float32) g.Node {
+// highestOf returns -1 if no value is known.
+func highestOf(values []float32) float32 { return slices.Max(append([]float32{-1}, values...)) }
+
+// sparkline draws a small load chart. All rows of a table must have the same top. Negative values are unknown.
+func sparkline(values []float32, top float32) g.Node {
 	if len(values) == 0 || slices.Max(values) < 0 {
 		return nil
 	}
@@ -222,7 +241,7 @@ func sparkline(values []float32, floor float32) g.Node {
 	var path strings.Builder
 	for i, v := range values {
 		if v >= 0 {
-			fmt.Fprintf(&path, "M%d %dv-%.0fh3V%[2]dz", 4*i, height, max(1, height*v/max(highest, floor)))
+			fmt.Fprintf(&path, "M%d %dv-%.0fh3V%[2]dz", 4*i, height, max(1, height*v/max(highest, top, 1e-6)))
 		}
 	}
 	return shape("svg", "spark",

@@ -21,11 +21,13 @@ type databasePage struct {
 	*query.Database
 }
 
-func (s Source) databasePage(ctx context.Context, v view) (Main, error) {
-	if s.Database == nil {
-		return Main{}, ErrNotFound
+func (s Source) databasePage(ctx context.Context, r request) (Main, error) {
+	v, err := r.view()
+	if err != nil {
+		return Main{}, err
 	}
-	d, err := s.Database(ctx, v.namespace, v.spec())
+
+	d, err := ask[query.Database](ctx, s, v.namespace, v.spec())
 	if err != nil {
 		return Main{}, err
 	}
@@ -67,8 +69,7 @@ func (p databasePage) header() g.Node {
 		title = g.Group{p.ofDigest("").link(title), text("Statement " + p.digest)}
 	}
 	return h.Header(h.Class("title"),
-		h.H1(p.fleetLink(), title), note(joined(strings.Join(engines, ", "), p.Size())), p.exportLink("Export"),
-		g.If(!p.export, inspectionLink("Inspection", p.namespace, p.Name, "")))
+		h.H1(p.fleetLink(), title), note(joined(strings.Join(engines, ", "), p.Size())), p.databaseLinks())
 }
 
 // leading returns the findings that the verdict shows: none or one.
@@ -121,7 +122,7 @@ func (p databasePage) missingData() g.Node {
 func (p databasePage) explanation(x query.MemberFinding) g.Node {
 	f, member := x.Finding.Value, p.ofMember(x.Member)
 	member.export = member.export || x.Member == "" // a statement's page belongs to a member
-	buttons := g.Group{member.statementButton(partsOf(f).digest), member.ofDigest("").link(h.Class("button"), text("Open "+x.Member))}
+	buttons := g.Group{member.statementButton(partsOf(f).digest), member.findingRecords(f), member.ofDigest("").link(h.Class("button"), text("Open "+x.Member))}
 	return g.Group{member.bullets(f.GetEvidence()), nextStep(f), g.If(!member.export, h.Div(h.Class("actions"), buttons))}
 }
 
@@ -142,6 +143,12 @@ func (p databasePage) statements() g.Node {
 	t := dataTable{columns: []string{
 		"Statement", "Load", "Load by shard", "Shards", "Calls/s", "Most calls", "Slowest mean", "Other shards",
 	}}
+
+	var highest float32
+	for _, s := range p.Statements {
+		highest = max(highest, highestOf(s.Loads))
+	}
+
 	for _, s := range p.Statements {
 		slow := s.MedianSeconds > 0 && s.Slowest.Value >= unevenFactor*s.MedianSeconds
 		hot := s.Shards > 1 && s.CallsPerSecond >= 1 &&
@@ -156,7 +163,7 @@ func (p databasePage) statements() g.Node {
 			others = cell{g.Text(seconds(s.MedianSeconds)), true, s.MedianSeconds}
 		}
 		t.add(cell{content: p.ofMember(opened.Member).statementLink(s.Digest, s.Text)},
-			numberCell(s.Load), p.spreadCell(s),
+			numberCell(s.Load), spreadCell(s, highest),
 			cell{p.ofDigest(s.Digest).link(g.Textf("Compare %d of %d", s.Shards, len(p.Shards))), true, float64(s.Shards)},
 			numberCell(s.CallsPerSecond),
 			p.extremeCell(s.Digest, s.Busiest, percentage, hot && notable),
@@ -188,11 +195,11 @@ func (p databasePage) extremeCell(digest string, e query.Extreme, format func(fl
 }
 
 // spreadCell draws a statement's load on each shard. With many shards, a bar is the highest of several neighbors.
-func (p databasePage) spreadCell(s query.Statement) cell {
+func spreadCell(s query.Statement, top float32) cell {
 	const maxBars = 20
 	var bars []float32
 	for neighbors := range slices.Chunk(s.Loads, 1+(len(s.Loads)-1)/maxBars) {
 		bars = append(bars, slices.Max(neighbors))
 	}
-	return cell{sparkline(bars, 1e-6), true, float64(slices.Max(bars))}
+	return cell{sparkline(bars, top), true, float64(slices.Max(bars))}
 }

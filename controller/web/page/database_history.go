@@ -7,6 +7,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -123,7 +124,7 @@ func (p databasePage) changeMarks(axis view, withLabels bool) (all g.Group) {
 	var labeled []float64
 	for _, failovers := range []bool{true, false} {
 		for _, c := range p.Changes {
-			if failovers != (c.Kind == query.ChangeFailover) {
+			if failovers != (c.Kind == query.ChangeFailover) || !isMarked(c.Kind) {
 				continue
 			}
 			x, class := axis.position(c.Time), "change"
@@ -159,11 +160,23 @@ func (p databasePage) incidentList() g.Node {
 }
 
 func (p databasePage) changes() g.Node {
+	marked := p.changeTable(isMarked)
+	firstCalls := p.changeTable(isFirstCall)
+	return g.If(p.Changes != nil, h.Section(h.Class("card changes"),
+		h.H2(g.Text("Failovers and changes")),
+		marked.draw(),
+		g.If(firstCalls.rows != nil, folded(units.Counted(len(firstCalls.rows), "new statement"), firstCalls.draw())),
+	))
+}
+
+func (p databasePage) changeTable(hasKind func(string) bool) dataTable {
 	t := dataTable{columns: []string{"Change", "Kind", "Member", "Time"}}
 	for _, c := range slices.Backward(p.Changes) {
-		t.add(cell{content: p.statementLink("", c.Detail)}, textCell(changeName(c.Kind)),
-			cell{content: p.ofMember(c.Member).ofDigest("").link(text(c.Member))},
-			cell{g.Text(p.clock(c.Time)), true, c.Time.Sub(p.from).Seconds()})
+		if hasKind(c.Kind) {
+			t.add(p.changeCell(c.Kind, c.Detail), textCell(changeName(c.Kind)),
+				cell{content: p.ofMember(c.Member).ofDigest("").link(text(c.Member))},
+				cell{g.Text(p.clock(c.Time)), true, c.Time.Sub(p.from).Seconds()})
+		}
 	}
-	return g.If(p.Changes != nil, h.Section(h.Class("card changes"), h.H2(g.Text("Failovers and changes")), t.draw()))
+	return t
 }

@@ -14,7 +14,7 @@ import (
 func (p databasePage) statementPage() g.Node {
 	content := empty("This statement was not among the heaviest of any member in this period.")
 	if all := slices.Concat(p.Statements, p.GatewayStatements); len(all) > 0 {
-		content = h.Pre(h.Class("statement"), g.Text(statementText(p.digest, all[0].Text)))
+		content = sqlBlock(statementText(p.digest, all[0].Text))
 	}
 	findings := slices.DeleteFunc(slices.Clone(p.Findings), func(x query.MemberFinding) bool {
 		return x.Finding.Value.GetDigest() != p.digest

@@ -19,7 +19,7 @@ import (
 const ledgerPath = "/databases/shop/ledger"
 
 // ledger has two copies of each shard, which replicate each other. The last shard is slow, and the first not measured.
-func ledger(shards int) page.Source {
+func ledgerDatabase(shards int) *query.Database {
 	d := &query.Database{Name: "ledger", From: noon.Add(-time.Minute), To: noon, Live: true}
 	for i := range shards {
 		member := func(own, other int) query.Member {
@@ -37,10 +37,10 @@ func ledger(shards int) page.Source {
 		Digest: "d1", Text: markup, Loads: make([]float32, shards), Shards: shards, MedianSeconds: 0.001,
 		Slowest: query.Extreme{Shard: slow.Name, Member: slow.Members[0].Name, Value: 0.09},
 	}}
-	return page.Source{Database: func(context.Context, string, v1alpha1.DiagnosticQuerySpec) (*query.Database, error) {
-		return d, nil
-	}}
+	return d
 }
+
+func ledger(shards int) page.Source { return page.Source{Query: answering(ledgerDatabase(shards))} }
 
 func TestDatabasePage(t *testing.T) {
 	for _, shards := range []int{2, 128} {
@@ -61,8 +61,8 @@ func TestDatabasePage(t *testing.T) {
 }
 
 func TestADatabaseOverTime(t *testing.T) {
-	source := ledger(2)
-	d, _ := source.Database(t.Context(), "", v1alpha1.DiagnosticQuerySpec{})
+	d := ledgerDatabase(2)
+	source := page.Source{Query: answering(d)}
 	require.Contains(t, textAt(t, source, ledgerPath), "No statements were measured")
 
 	outage := &agentpb.Finding{Severity: "critical", Title: "shard s0 has no primary", Since: timestamppb.New(d.From)}
@@ -87,12 +87,12 @@ func TestADatabaseOverTime(t *testing.T) {
 }
 
 func TestAStatementAcrossShards(t *testing.T) {
-	source := ledger(3)
-	d, _ := source.Database(t.Context(), "", v1alpha1.DiagnosticQuerySpec{})
+	d := ledgerDatabase(3)
 	for i, mean := range []float64{0.001, 0.001, 0.05} {
 		d.Shards[i].Members[1].Activity = &query.Activity{CallsPerSecond: 10, MeanSeconds: mean, Load: 10 * mean}
 	}
-	source.Database = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*query.Database, error) {
+	var source page.Source
+	source.Query = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		require.Equal(t, []string{"ledger", "d1"}, []string{spec.Database, spec.Digest})
 		return d, nil
 	}

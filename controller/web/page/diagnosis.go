@@ -15,24 +15,6 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
-// WithDiagnosis adds blockers, findings, top statements and layers to the result of Instance.Detail. r is nil for a
-// user who may not see them.
-func (m Main) WithDiagnosis(r *query.Reply) Main {
-	if r == nil {
-		m.body = g.Group{m.body, note(needsRole)}
-		return m
-	}
-	m.body = g.Group{m.body, g.Map(r.Instances, func(in query.Instance) g.Node {
-		p := newInstancePage(view{export: true}, &Period{Reply: *r}, in)
-		all := p.allFindings()
-		return g.Group{
-			h.H2(text("Diagnosis of " + in.Name)), p.verdict(all), p.findings(all, in.Sessions.Value.GetBlocking()),
-			p.tables(), p.coverage(),
-		}
-	}), g.Map(r.Layers, layers)}
-	return m
-}
-
 // findings renders each finding with its evidence. waiting is the chain at this moment, which a finding may not have yet.
 func (p *instancePage) findings(all []*agentpb.Finding, waiting *agentpb.Blocking) g.Node {
 	var items g.Group
@@ -53,7 +35,7 @@ func (p *instancePage) findings(all []*agentpb.Finding, waiting *agentpb.Blockin
 			h.Summary(badge(f.GetSeverity()), h.B(p.headline(f.GetTitle())), g.Text(" "), h.Small(g.Text(p.when(f)))),
 			p.blockers(chain, parts.endCommand), p.bullets(evidence), g.If(!inVerdict, nextStep(f)),
 			g.If(!p.export, p.statementButton(parts.digest)),
-			g.If(isProblem(f), p.around(f).slowestButton(parts.digest)),
+			p.findingRecords(f),
 			g.If(isProblem(f), p.around(f).exportLink("Export this incident")),
 		))
 	}
@@ -103,7 +85,7 @@ func (v view) digestLink(id string) g.Node { return v.ofDigest(id).link(g.Text("
 func nextStep(f *agentpb.Finding) g.Node {
 	next, command := printable(f.GetNext()), partsOf(f).endCommand
 	if before, ok := strings.CutSuffix(next, command); ok && command != "" {
-		return h.P(h.B(g.Text("Next step: ")), g.Text(before), h.Code(h.Class("command"), text(command)))
+		return g.Group{h.P(h.B(g.Text("Next step: ")), g.Text(before)), commandBlock(command)}
 	}
 	return g.If(next != "", h.P(h.B(g.Text("Next step: ")), g.Text(next)))
 }
@@ -151,7 +133,7 @@ func (v view) session(link *agentpb.ChainLink, advised string) g.Node {
 			h.Small(g.Text(" "+printable(client)))),
 		g.If(s.GetText()+s.GetDigest() != "", v.statementLink(s.GetDigest(), s.GetText())),
 		g.If(link.GetEndCommand() != "" && link.GetEndCommand() != advised,
-			h.P(g.Text("To end it: "), h.Code(h.Class("command"), text(link.GetEndCommand())))),
+			g.Group{h.P(g.Text("To end it:")), commandBlock(link.GetEndCommand())}),
 	)
 }
 

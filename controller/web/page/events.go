@@ -12,6 +12,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 func isProblem(f *agentpb.Finding) bool {
@@ -67,6 +68,20 @@ func changeName(kind string) string {
 	return capitalized(kind)
 }
 
+// isFirstCall reports whether a kind of change is the first call of a statement. Ad hoc statements cause many.
+func isFirstCall(kind string) bool { return kind == "statement" }
+
+// isMarked reports whether the charts show a kind of change.
+func isMarked(kind string) bool { return !isFirstCall(kind) }
+
+// changeCell has the whole text of DDL, which has no page of its own.
+func (v view) changeCell(kind, detail string) cell {
+	if kind == string(state.ChangeDDL) {
+		return cell{content: sqlBlock(printable(detail))}
+	}
+	return cell{content: v.statementLink("", detail)}
+}
+
 // incidentBar marks a problem above a chart whose axis is v. It returns nil for a notice, and outside the period.
 func (v view) incidentBar(f *agentpb.Finding, title string, target view) g.Node {
 	from, to := span(f, v.to)
@@ -95,6 +110,10 @@ func (p *instancePage) marks() (all g.Group) {
 	}
 	labeled := -1.0
 	for _, c := range p.reply.GetExplain().GetChanges() {
+		if !isMarked(c.GetKind()) {
+			continue
+		}
+
 		x := p.axis.position(c.GetTime().AsTime())
 		title := g.El("title", text(joined(p.clock(c.GetTime().AsTime()), c.GetDetail())))
 		all = append(all, shape("line", "change", title, "x1", percent(x), "x2", percent(x), "y1", "-12", "y2", "100%"))
@@ -133,12 +152,18 @@ func (p *instancePage) incidents() (all []incident) {
 	return all
 }
 
-func (p *instancePage) changes() dataTable {
-	t := dataTable{title: "Changes", columns: []string{"Change", "Kind", "Time"}, note: "DDL has the time at which its step ended."}
+func (p *instancePage) changes(title string, hasKind func(string) bool) dataTable {
+	t := dataTable{
+		title:   title,
+		columns: []string{"Change", "Kind", "Time"},
+		note:    "A statement has the time at which its step ended.",
+	}
 	for _, c := range slices.Backward(p.reply.GetExplain().GetChanges()) {
 		at := c.GetTime().AsTime()
-		t.add(cell{content: p.statementLink("", c.GetDetail())}, textCell(changeName(c.GetKind())),
-			cell{g.Text(p.clock(at)), true, at.Sub(p.from).Seconds()})
+		if hasKind(c.GetKind()) {
+			t.add(p.changeCell(c.GetKind(), c.GetDetail()), textCell(changeName(c.GetKind())),
+				cell{g.Text(p.clock(at)), true, at.Sub(p.from).Seconds()})
+		}
 	}
 	return t
 }

@@ -9,6 +9,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -40,14 +41,14 @@ func (p *recordsPage) execution(r query.Record) g.Node {
 	fact("Took", seconds(r.Duration().Seconds()))
 	fact("Member", joined(r.Place(), x.GetNode()))
 	fact("Kind", joined(x.GetKind(), prefixed("class ", x.GetClass())))
-	fact("Error", x.GetCode())
+	fact("Error", errorText(x.GetEngine(), x.GetCode()))
 	if x.GetAbandoned() {
 		fact("Abandoned", "the client left before the reply")
 	}
 	fact("User", joined(x.GetUser(), prefixed("role ", x.GetRole()), prefixed("database ", x.GetDatabase())))
 	fact("Client", joined(r.Workload, x.GetClient(), x.GetApplication(), prefixed("through ", x.GetProxy())))
 	fact("Rows", fmt.Sprint(x.GetRows()))
-	fact("Size", fmt.Sprintf("%d bytes in, %d out", x.GetRequestBytes(), x.GetResponseBytes()))
+	fact("Size", fmt.Sprintf("%s in, %d out", units.Counted(x.GetRequestBytes(), "byte"), x.GetResponseBytes()))
 	fact("Tables", strings.Join(x.GetTables(), ", "))
 	fact("Tags", joined(r.Tags()...))
 	fact("Audit rules", strings.Join(x.GetRules(), ", "))
@@ -57,7 +58,7 @@ func (p *recordsPage) execution(r query.Record) g.Node {
 	if legend != nil {
 		split = g.Group{bar("where the time went", segments), h.P(h.Class("waits"), legend)}
 	}
-	return h.Section(h.Class("card execution"), h.Pre(h.Class("statement"), text(r.Text())), split, h.Dl(facts), h.P(
+	return h.Section(h.Class("card execution"), sqlBlock(printable(r.Text())), split, h.Dl(h.Class("facts"), facts), h.P(
 		around.link(h.Class("button"), g.Text("Open the instance")), g.Text(" "),
 		g.If(agentpb.IsStatement(x.GetDigest()), around.statementButton(x.GetDigest()))))
 }

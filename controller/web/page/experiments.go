@@ -1,94 +1,219 @@
 package page
 
 import (
+	"cmp"
+	"context"
 	"net/url"
-	"strconv"
+	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/api/faultspec"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
-func (e *Experiment) path() string {
+const drillsPerPage = 100
+
+// experiment is a ChaosExperiment as the pages show it.
+type experiment struct {
+	*v1alpha1.ChaosExperiment
+	// zone is that of the times on the page.
+	zone *time.Location
+}
+
+// experiments starts with the latest.
+func (s Source) experiments(ctx context.Context, r request, namespace string) ([]experiment, error) {
+	items, err := s.Drills.Experiments(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []experiment
+	for i := range items {
+		all = append(all, experiment{&items[i], r.now.Location()})
+	}
+	slices.SortFunc(all, func(a, b experiment) int {
+		return cmp.Or(b.when().Compare(a.when()), cmp.Compare(a.path(), b.path()))
+	})
+	return all, nil
+}
+
+func named(all []experiment, name string) (experiment, error) {
+	i := slices.IndexFunc(all, func(e experiment) bool { return e.Name == name })
+	if i < 0 {
+		return experiment{}, ErrNotFound
+	}
+	return all[i], nil
+}
+
+func (e experiment) path() string {
 	return "experiments/" + url.PathEscape(e.Namespace) + "/" + url.PathEscape(e.Name)
 }
 
-func (e *Experiment) phase() g.Node {
-	if e.Phase == "Failed" || e.Phase == "Refused" || e.Phase == "Aborted" {
-		return h.Span(h.Class("bad"), g.Text(e.Phase))
-	}
-	return g.Text(e.Phase)
+// when returns the start, or else the creation.
+func (e experiment) when() time.Time {
+	return cmp.Or(kube.TimeOf(e.Status.StartedAt), e.CreationTimestamp.Time).In(e.zone)
 }
 
-// Experiments lists experiments in the given order. left is the number of omitted experiments.
-func Experiments(all []Experiment, left int) Main {
-	titles := []string{"Experiment", "Phase", "Created (UTC)", "Namespace", "Fault", "Policy"}
-	return Main{title: "Experiments", body: g.Group{
-		h.H1(g.Text("Experiments")),
-		table("", titles, g.Map(all, func(e Experiment) g.Node {
-			return row(titles, h.A(h.Href(e.path()), g.Text(e.Name)), e.phase(), g.Text(clock(e.Created)), g.Text(e.Namespace), g.Text(e.Fault), g.Text(e.Policy))
-		})),
-		g.If(len(all) == 0, h.P(h.Class("soft"), g.Text("No experiments found."))),
-		g.If(left > 0, h.P(h.Class("soft"), g.Textf("%d older experiments are not shown.", left))),
-	}}
+func (e experiment) finished() bool { return lifecycle.Finished(e.Status.Phase) }
+
+func (e experiment) phase() string { return string(cmp.Or(e.Status.Phase, v1alpha1.ExperimentPending)) }
+
+// fault comes from the spec until the experiment is admitted.
+func (e experiment) fault() string {
+	return or(e.Status.Fault, faultspec.Line(faultspec.Of(&e.Spec.Fault)))
 }
 
-// Main renders the current state of an experiment.
-func (c *Course) Main(now time.Time) Main {
-	pair := func(title, text string) g.Node {
-		if text == "" {
-			return nil
-		}
-		return g.Group{h.Dt(g.Text(title)), h.Dd(g.Text(text))}
+// target names the pods once they are chosen.
+func (e experiment) target() string {
+	var pods []string
+	for _, t := range e.Status.Targets {
+		pods = append(pods, t.Pod)
 	}
-	left := ""
-	if !c.Over && c.Deadline.After(now) {
-		left = c.Deadline.Sub(now).Round(time.Second).String()
-	}
-	return Main{title: c.Name, body: g.Group{
-		h.Small(g.Text("Experiment in namespace " + c.Namespace)), h.H1(g.Text(c.Name)),
-		h.Dl(pair("Phase", c.Phase), pair("Fault", c.Fault), pair("Policy", c.Policy), pair("Started", clock(c.Began)), pair("Time remaining", left),
-			pair("Ended", clock(c.Ended)), pair("Hits", strconv.FormatInt(c.Hits, 10))),
-		g.If(!c.Over, h.P(g.Text("To stop it now: "), h.Code(g.Textf("kubectl mooring chaos abort %s -n %s", c.Name, c.Namespace)))),
-		g.If(c.Report, h.P(g.Text("Report: "), c.reports())),
-		c.timeline(now),
-		c.targets(),
-		h.H2(g.Text("Timeline")),
-		table("times", []string{"UTC", ""}, g.Map(c.Events, func(e Event) g.Node {
-			class := "says"
-			if e.Bad {
-				class = "says bad"
-			}
-			return h.Tr(h.Td(g.Text(clock(e.Time))), h.Td(h.Class(class), g.Text(e.Text)))
-		})),
-		report.Guidance(c.Scenario),
-	}}
+	return or(joinNames(pods), report.Whom(&e.Spec.Target))
 }
 
-// targets lists each target with its current metrics, or with its result if the experiment has finished.
-func (c *Course) targets() g.Node {
-	if len(c.Targets) == 0 {
-		return nil
+// series is equal for the runs of the same fault on the same policy.
+func (e experiment) series() string {
+	return e.Namespace + "/" + e.Spec.Target.Policy + "/" + e.fault()
+}
+
+// verdict is the answer of a drill. Its label is empty while there is none.
+type verdict struct {
+	level  string
+	label  string
+	reason string
+}
+
+var outcomeVerdicts = map[v1alpha1.ExperimentOutcome]verdict{
+	v1alpha1.OutcomeRecovered:    {level: agentpb.HealthOK, label: "Recovered"},
+	v1alpha1.OutcomeUndisturbed:  {level: agentpb.HealthOK, label: "Undisturbed"},
+	v1alpha1.OutcomeNotRecovered: {level: agentpb.HealthCritical, label: "Not recovered"},
+	v1alpha1.OutcomeFailed:       {level: agentpb.HealthCritical, label: "Failed"},
+	v1alpha1.OutcomeUnknown:      {level: agentpb.HealthUnknown, label: "Unknown"},
+}
+
+func (e experiment) verdict() verdict {
+	var v verdict
+	stored := e.Status.Verdict
+	switch {
+	case stored != nil:
+		v = cmp.Or(outcomeVerdicts[stored.Outcome], outcomeVerdicts[v1alpha1.OutcomeUnknown])
+	case e.Status.Phase == v1alpha1.ExperimentFailed:
+		v = outcomeVerdicts[v1alpha1.OutcomeFailed]
+	case e.Status.Phase == v1alpha1.ExperimentRefused:
+		v = verdict{level: agentpb.HealthWarning, label: "Not run"}
+	case e.finished() && e.Status.StartedAt != nil:
+		v = verdict{level: agentpb.HealthUnknown, label: "Awaiting the report"}
 	}
-	titles := []string{"Instance", "Fault", "Role", "Host", "Hits", "Started (UTC)", "Ended (UTC)", "Rollback verified"}
-	if !c.Over {
-		titles = []string{"Instance", "Fault", "Role", "Host", "Hits", "Statements/s", "p99", "Errors/s"}
+
+	v.reason = e.obstacle()
+	if stored != nil {
+		v.reason = or(stored.Message, v.reason)
 	}
-	return table("", titles, g.Map(c.Targets, func(t Target) g.Node {
-		i := Instance{Namespace: c.Namespace, Pod: t.Pod, Figures: t.Figures}
-		about := []g.Node{h.A(h.Href(instancePath(&i)), g.Text(t.Pod)), g.Group{h.Class("says"), h.B(g.Text(t.State)), g.Text(" " + t.Message)}, g.Text(t.Role), g.Text(t.Node), g.Text(strconv.FormatInt(t.Hits, 10))}
-		if !c.Over {
-			return row(titles, append(about, i.load()[2:5]...)...)
+	v.reason = report.WithReadableTimes(v.reason, e.zone)
+	return v
+}
+
+// obstacle says why the experiment waits, or did not run as specified.
+func (e experiment) obstacle() string {
+	for _, c := range e.Status.Conditions {
+		if e.isSetback(c) {
+			return c.Message
 		}
-		back := ""
-		if !t.Ended.IsZero() {
-			back = "no"
-			if t.Recovered {
-				back = "yes"
-			}
+	}
+
+	waiting := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.TargetsResolved)
+	if waiting != nil && waiting.Status == metav1.ConditionUnknown {
+		return waiting.Message
+	}
+	return ""
+}
+
+func (e experiment) isSetback(c metav1.Condition) bool {
+	switch c.Type {
+	case v1alpha1.CutShort:
+		return true
+	case v1alpha1.SteadyState, v1alpha1.WithinBlastRadius, v1alpha1.TargetsResolved:
+		return c.Status == metav1.ConditionFalse
+	case v1alpha1.RecoveryVerified, v1alpha1.EffectObserved:
+		return c.Status == metav1.ConditionFalse && e.finished() && e.Status.StartedAt != nil
+	}
+	return false
+}
+
+func (v verdict) isProblem() bool {
+	return v.level == agentpb.HealthCritical || v.level == agentpb.HealthWarning
+}
+
+func (v verdict) badge() g.Node {
+	return g.If(v.label != "", h.Span(h.Class("badge "+v.level), text(v.label)))
+}
+
+// cell gives the reason, unless all is well.
+func (v verdict) cell() cell {
+	reason := printable(capitalized(v.reason))
+	if v.level == agentpb.HealthOK {
+		reason = ""
+	}
+	return cell{content: h.Div(h.Class("health"), v.badge(), h.Span(h.Title(reason), g.Text(reason)))}
+}
+
+func (e experiment) nameCell() cell {
+	return cell{content: h.A(h.Href(e.path()), h.Span(text(e.Namespace+"/")), h.B(text(e.Name)))}
+}
+
+func (e experiment) faultCell() cell {
+	return cell{content: g.Group{text(e.fault()), h.Small(text("policy " + e.Spec.Target.Policy + ": " + e.target()))}}
+}
+
+// experimentsPage starts with those that have not finished, and then the problems that no later run has replaced.
+func (s Source) experimentsPage(ctx context.Context, r request) (Main, error) {
+	f := newForm(r.query)
+	namespace := or(f.namespace(), s.Namespace)
+	if !f.valid() {
+		return invalidInput("Experiments", namespaceForm(f, r)), nil
+	}
+
+	all, err := s.experiments(ctx, r, namespace)
+	if err != nil {
+		return failedInput("Experiments", namespaceForm(f, r), err), nil
+	}
+
+	var unfinished, problems, rest []experiment
+	hasLaterRun := map[string]bool{}
+	for _, e := range all {
+		switch {
+		case !e.finished():
+			unfinished = append(unfinished, e)
+		case e.verdict().isProblem() && !hasLaterRun[e.series()]:
+			problems = append(problems, e)
+		default:
+			rest = append(rest, e)
 		}
-		return row(titles, append(about, g.Text(clock(t.Began)), g.Text(clock(t.Ended)), g.Text(back))...)
-	}))
+		hasLaterRun[e.series()] = hasLaterRun[e.series()] || e.Status.Verdict != nil
+	}
+
+	t := dataTable{columns: []string{"Experiment", "Verdict", "Phase", "Fault", "Time"}}
+	for _, e := range slices.Concat(unfinished, problems, rest) {
+		t.add(e.nameCell(), e.verdict().cell(), textCell(e.phase()), e.faultCell(), timeCell(e.when()))
+	}
+
+	body := g.Group{
+		h.Header(h.Class("title"), h.H1(text("Experiments"+prefixed(": ", namespace))), namespaceForm(f, r)),
+		h.Section(h.Class("card drills"), t.paged(r, drillsPerPage), g.If(len(all) == 0, empty("No experiments found."))),
+	}
+	return Main{title: "Experiments", body: body}, nil
+}
+
+func namespaceForm(f *form, r request) g.Node {
+	return h.Form(h.Class("scope"), h.Action(or(r.path, "./")), f.input("namespace", "Namespace", ""), h.Button(g.Text("Show")))
 }

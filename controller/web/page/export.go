@@ -31,7 +31,7 @@ func writeExport(w io.Writer, m Main) error {
 		sum := sha256.Sum256([]byte(s))
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	}
-	script := chartScript + tableScript
+	script := exportScript()
 	policy := []string{"default-src 'none'", "style-src " + hash(Stylesheet()), "script-src " + hash(script)}
 	return writeHTML(w, m.title,
 		g.Group{

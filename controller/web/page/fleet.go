@@ -1,16 +1,18 @@
 package page
 
 import (
+	"context"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/guard"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // instancePath returns the URL of an instance's page, relative to the fleet page.
@@ -19,20 +21,42 @@ func instancePath(i *Instance) string {
 	return withQuery(path, map[string]string{"server": i.Server})
 }
 
-// maxRows limits the table rows on a page.
-const maxRows = 500
+// rowsPerPage limits the table rows on a page.
+const rowsPerPage = 500
+
+func (s Source) fleetPage(ctx context.Context, r request) (Main, error) {
+	input := newForm(r.query)
+	f := Fleet{
+		By:        By(input.text("by")),
+		Namespace: input.namespace(),
+		Host:      input.name("host"),
+		request:   r,
+		filter: filter{
+			search: input.text("q"),
+			state:  input.text("state"),
+			grade:  input.text("grade"),
+			site:   input.text("zone"),
+			engine: input.text("engine"),
+		},
+	}
+	if !input.valid() {
+		return invalidInput("Fleet", namespaceForm(input, r)), nil
+	}
+
+	err := s.Fleet(ctx, &f)
+	if err != nil && statusOf(err) != http.StatusBadGateway {
+		return Main{}, inputError{err, failedInput("Fleet", namespaceForm(input, r), err)}
+	}
+	if err != nil {
+		return Main{}, err
+	}
+
+	f.applyFilters()
+	return f.Main(), nil
+}
 
 // Main renders the fleet overview.
 func (f Fleet) Main() Main {
-	troubled, faults, unknown := 0, 0, 0
-	for i := range f.Instances {
-		faults += len(f.Instances[i].Faults)
-		if f.Instances[i].Trouble != "" {
-			troubled++
-		} else if f.Instances[i].health() == agentpb.HealthUnknown {
-			unknown++
-		}
-	}
 	title := "Fleet"
 	for _, chosen := range []string{f.Namespace, f.Host} {
 		if chosen != "" {
@@ -41,17 +65,43 @@ func (f Fleet) Main() Main {
 	}
 	return Main{title: title, body: g.Group{
 		h.H1(text(title)),
-		h.Div(h.Class("tiles"),
-			tile(strconv.Itoa(len(f.Instances)), "instances", false),
-			tile(strconv.Itoa(troubled), "with problems", troubled > 0),
-			tile(strconv.Itoa(faults), "active faults", false),
-			g.If(unknown > 0, tile(strconv.Itoa(unknown), "of unknown health", false)),
-			f.agents(),
-		),
+		f.tiles(),
 		g.If(f.Host != "" && f.Agents != nil, h.P(h.A(h.Href(nodePath(f.Host)), g.Text("NUMA nodes and thresholds of this host")))),
 		f.databases(),
 		h.Section(h.Class("card"), f.viewLinks(), f.filters(), f.table()),
 	}}
+}
+
+// tiles count the selected instances. Each leads to those that it counts.
+func (f Fleet) tiles() g.Node {
+	counts := map[string]int{}
+	faults := 0
+	for i := range f.Instances {
+		faults += len(f.Instances[i].Faults)
+		for state, has := range instanceStates {
+			if has(&f.Instances[i]) {
+				counts[state]++
+			}
+		}
+	}
+
+	of := func(state string, n int, what string) g.Node {
+		narrowed := f
+		narrowed.filter.state = joinedStates(f.filter.state, state)
+		return tile(narrowed.viewURL(ByInstance, f.Host), strconv.Itoa(n), what, state == stateProblem && n > 0)
+	}
+	return h.Div(h.Class("tiles"),
+		of("", len(f.Instances), nounFor(len(f.Instances), "instance")),
+		of(stateProblem, counts[stateProblem], "with problems"),
+		of(stateFault, faults, nounFor(faults, "active fault")),
+		g.If(counts[stateUnknown] > 0, of(stateUnknown, counts[stateUnknown], "of unknown health")),
+		f.agents(),
+	)
+}
+
+func nounFor(n int, noun string) string {
+	_, inflected, _ := strings.Cut(units.Counted(n, noun), " ")
+	return inflected
 }
 
 // table renders the instances in the selected view.
@@ -69,6 +119,8 @@ func (f Fleet) table() g.Node {
 	switch f.By {
 	case ByHost:
 		return f.byHost()
+	case ByDatabase:
+		return f.byDatabase()
 	case ByData:
 		return f.byCluster(false, "No data nodes found.")
 	case ByGateway:
@@ -81,7 +133,7 @@ func (f Fleet) table() g.Node {
 func (f Fleet) viewURL(by By, host string) string {
 	return withQuery("./", map[string]string{
 		"by": string(by), "namespace": f.Namespace, "host": host,
-		"q": f.filter.search, "grade": f.filter.grade, "zone": f.filter.site, "engine": f.filter.engine,
+		"q": f.filter.search, "state": f.filter.state, "grade": f.filter.grade, "zone": f.filter.site, "engine": f.filter.engine,
 	})
 }
 
@@ -91,15 +143,16 @@ func (f Fleet) viewLinks() g.Node {
 		return h.A(h.Href(f.viewURL(by, f.Host)), current(by == f.By), g.Text(label))
 	}
 	return h.Div(h.Class("tabs"),
-		link(ByInstance, "Instances"), link(ByHost, "Hosts"), link(ByData, "Data nodes"), link(ByGateway, "Gateways"))
+		link(ByInstance, "Instances"), link(ByDatabase, "Databases"), link(ByHost, "Hosts"),
+		link(ByData, "Data nodes"), link(ByGateway, "Gateways"))
 }
 
-func tile(value, what string, bad bool) g.Node {
+func tile(address, value, what string, bad bool) g.Node {
 	class := ""
 	if bad {
 		class = "bad"
 	}
-	return h.Div(h.Class(class), h.B(g.Text(value)), g.Text(what))
+	return h.Div(h.Class(class), h.A(h.Href(address), h.B(g.Text(value)), g.Text(what)))
 }
 
 func (f Fleet) agents() g.Node {
@@ -111,15 +164,7 @@ func (f Fleet) agents() g.Node {
 		all += n
 	}
 	connected := f.Agents["connected"]
-	return tile(strconv.Itoa(connected)+" of "+strconv.Itoa(all), "agents connected", connected < all)
-}
-
-// omittedNote renders the number of omitted rows.
-func omittedNote(n int, what string) g.Node {
-	if n <= 0 {
-		return nil
-	}
-	return h.P(h.Class("soft"), g.Textf("%d more %s are not shown. Search or filter to see them.", n, what))
+	return tile("nodes", strconv.Itoa(connected)+" of "+strconv.Itoa(all), "agents connected", connected < all)
 }
 
 var (
@@ -173,76 +218,9 @@ func (i *Instance) stateCell() g.Node {
 	return stateCell(i.Faults, i.Trouble, "ready")
 }
 
-// Detail renders an instance with its metrics of the last half hour. missing explains why they are
-// unavailable, if they are. nodes is true if the user may view nodes.
-func (i *Instance) Detail(steps []guard.Step, from float64, findings []report.Finding, missing string, nodes bool) Main {
-	host := g.Text(i.Node)
-	if nodes {
-		host = h.A(h.Href(nodePath(i.Node)), host)
-	}
-	titles := slices.Concat([]string{"State"}, loadTitles)
-	var past g.Node = h.P(h.Class("soft"), g.Text("No measurements are available: "+missing))
-	if missing == "" {
-		past = g.Group{report.Charts(steps, from, 0), h.P(h.Class("soft"), g.Text("Time 0 is now.")), report.Findings(findings)}
-	}
-	return Main{title: i.Pod, body: g.Group{
-		h.H1(g.Text(i.Pod)),
-		h.P(h.Class("soft"), g.Textf("%s in namespace %s, %s of cluster %s, on ", i.Engine, i.Namespace, or(i.Role, "an instance"), or(i.Cluster, "no name")),
-			host, g.If(i.Zone != "", g.Text(", NUMA node "+i.Zone))),
-		table("numbers", titles, row(titles, slices.Concat([]g.Node{i.stateCell()}, i.load())...)),
-		past,
-		h.P(g.Text("In a terminal, run "), h.Code(g.Textf("kubectl mooring diagnose -n %s %s", i.Namespace, i.Pod)), g.Text(".")),
-	}}
-}
-
 func or(text, otherwise string) string {
 	if text == "" {
 		return otherwise
 	}
 	return text
-}
-
-func nodePath(name string) string { return "nodes?node=" + url.QueryEscape(name) }
-
-// Nodes renders nodes and the placement of their instances. after is the name of the last node if
-// another page follows, and "" otherwise.
-func Nodes(all []Node, after string) Main {
-	var more g.Node
-	if after != "" {
-		more = h.P(h.A(h.Href("nodes?after="+url.QueryEscape(after)), g.Text("More nodes")))
-	}
-	return Main{title: "Nodes", body: g.Group{
-		h.H1(g.Text("Nodes")),
-		h.Div(h.Class("nodes"), g.Map(all, func(n Node) g.Node { return n.draw() })),
-		g.If(len(all) == 0, h.P(h.Class("soft"), g.Text("No node runs a Mooring agent."))),
-		more,
-	}}
-}
-
-func (n *Node) draw() g.Node {
-	if n.Trouble != "" {
-		return h.Section(h.H2(g.Text(n.Name)), h.P(h.Class("bad"), g.Text(n.Trouble)))
-	}
-	return h.Section(
-		h.H2(g.Text(n.Name)), h.Small(g.Text("agent "+n.Version)),
-		g.Map(n.Lines, Line.draw),
-		g.Map(n.Zones, func(z Zone) g.Node {
-			used := guard.Figures{guard.MemoryInUse: z.Total - z.Free}
-			total := guard.Figures{guard.MemoryInUse: z.Total}
-			return h.Div(h.Class("zone"),
-				h.Small(g.Textf("NUMA node %d, CPUs %s, %s of %s in use", z.ID, z.CPUs, guard.MemoryInUse.Text(used), guard.MemoryInUse.Text(total))),
-				h.Meter(g.Attr("min", "0"), g.Attr("max", "1"), g.Attr("high", "0.9"), h.Value(strconv.FormatFloat(1-z.Free/max(z.Total, 1), 'f', 3, 64))),
-				g.Map(z.Lines, Line.draw),
-				instanceList(z.Instances),
-			)
-		}),
-		g.If(len(n.Loose) > 0, h.Div(h.Small(g.Text("On several NUMA nodes:")), instanceList(n.Loose))),
-	)
-}
-
-func instanceList(all []Instance) g.Node {
-	all = slices.Clone(all)
-	return h.Ul(g.Map(all, func(i Instance) g.Node {
-		return h.Li(h.A(h.Href(instancePath(&i)), g.Text(i.Pod)), g.If(i.Role != "", h.Small(g.Text(" "+i.Role))), g.If(len(i.Faults) > 0, h.B(g.Text(" fault"))))
-	}))
 }

@@ -55,8 +55,28 @@ func (s ShardState) rank() int {
 	return math.MinInt
 }
 
-// databases links to the databases with several members, of which the filters match at least one.
+// databases shows the first databases above the instances.
 func (f Fleet) databases() g.Node {
+	tiles := f.databaseTiles()
+	if len(tiles) == 0 || f.By == ByDatabase {
+		return nil
+	}
+
+	shown := g.Map(tiles[:min(len(tiles), maxDatabaseTiles)], f.drawTile)
+	all := h.P(h.A(h.Href(f.viewURL(ByDatabase, f.Host)), g.Textf("All %d databases", len(tiles))))
+	return card("Databases", h.Div(h.Class("databases"), shown), g.If(len(tiles) > maxDatabaseTiles, all))
+}
+
+func (f Fleet) byDatabase() g.Node {
+	shown, links := pageOf(f.request, f.databaseTiles(), rowsPerPage)
+	if len(shown) == 0 {
+		return empty("No database with several instances was found.")
+	}
+	return g.Group{h.Div(h.Class("databases"), g.Map(shown, f.drawTile)), links}
+}
+
+// databaseTiles returns the databases with several members, of which the filters match at least one.
+func (f Fleet) databaseTiles() []databaseTile {
 	members := map[databaseKey][]*Instance{}
 	for i := range f.unfiltered {
 		if x := &f.unfiltered[i]; x.Database != "" {
@@ -78,9 +98,7 @@ func (f Fleet) databases() g.Node {
 		}
 		return query.CompareHealth(a.health(), b.health())
 	})
-	shown := g.Map(tiles[:min(len(tiles), maxDatabaseTiles)], f.drawTile)
-	return g.If(tiles != nil, card("Databases", h.Div(h.Class("databases"), shown),
-		omittedNote(len(tiles)-maxDatabaseTiles, "databases")))
+	return tiles
 }
 
 func newDatabaseTile(key databaseKey, members []*Instance) databaseTile {

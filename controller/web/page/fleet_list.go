@@ -33,15 +33,64 @@ func (i *Instance) latestLoad() float64 {
 	return float64(i.Trend[len(i.Trend)-1])
 }
 
+// The states by which instances can be selected.
+const (
+	stateProblem = "problem"
+	stateFault   = "fault"
+	stateUnknown = "unknown"
+)
+
+var instanceStates = map[string]func(*Instance) bool{
+	stateProblem: func(i *Instance) bool { return i.Trouble != "" },
+	stateFault:   func(i *Instance) bool { return len(i.Faults) > 0 },
+	stateUnknown: func(i *Instance) bool { return i.health() == agentpb.HealthUnknown },
+}
+
+// joinedStates selects the instances that have both some states and another.
+func joinedStates(states, another string) string {
+	all := strings.Fields(states + " " + another)
+	slices.Sort(all)
+	return strings.Join(slices.Compact(all), " ")
+}
+
 // filter selects instances. An empty field selects all.
-type filter struct{ search, grade, site, engine string }
+type filter struct {
+	search string
+	// state has keys of instanceStates, separated by spaces.
+	state  string
+	grade  string
+	site   string
+	engine string
+}
+
+// searchWords returns the words of a search in lower case, without the kind in a name such as pod/NAME.
+func searchWords(search string) []string {
+	words := strings.Fields(strings.ToLower(search))
+	for i := range words {
+		for _, kind := range []string{"pod/", "node/", "nodepool/"} {
+			words[i] = strings.TrimPrefix(words[i], kind)
+		}
+	}
+	return words
+}
+
+// containsAll ignores the case of the text. The words must be in lower case.
+func containsAll(text string, words []string) bool {
+	text = strings.ToLower(text)
+	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
+}
 
 func (f *Fleet) matches(i *Instance) bool {
 	is := func(wanted, value string) bool { return wanted == "" || wanted == value }
-	about := strings.ToLower(joined(i.Namespace+"/"+i.Pod, i.Database, i.Cluster,
-		i.Role, i.Engine, i.Node, i.Trouble, i.health()))
-	for word := range strings.FieldsSeq(strings.ToLower(f.filter.search)) {
-		if !strings.Contains(about, word) {
+	about := joined(i.Namespace+"/"+i.Pod, i.Namespace+"/"+i.Server, i.Namespace+"/"+i.Database, i.Cluster,
+		i.Role, i.Engine, i.Grade, i.Node, i.Trouble, i.health())
+	if !containsAll(about, searchWords(f.filter.search)) {
+		return false
+	}
+
+	for state := range strings.FieldsSeq(f.filter.state) {
+		has := instanceStates[state]
+		if has == nil || !has(i) {
 			return false
 		}
 	}
@@ -53,7 +102,7 @@ func (f *Fleet) matches(i *Instance) bool {
 func (f *Fleet) applyFilters() {
 	f.unfiltered = f.Instances
 	f.Instances = slices.DeleteFunc(slices.Clone(f.Instances), func(i Instance) bool { return !f.matches(&i) })
-	if len(f.Instances) > maxRows { // the busiest must not be cut off
+	if len(f.Instances) > rowsPerPage { // the busiest belong on the first page
 		slices.SortStableFunc(f.Instances, func(a, b Instance) int { return cmp.Compare(b.latestLoad(), a.latestLoad()) })
 	}
 	slices.SortStableFunc(f.Instances, func(a, b Instance) int {
@@ -86,32 +135,43 @@ func (f Fleet) filters() g.Node {
 		namespace = h.Label(g.Text("Namespace "), h.Input(h.Name("namespace"), h.Value(f.Namespace), g.Attr("size", "10")))
 	}
 	return h.Form(h.Class("toolbar filters"), h.Action("./"), h.Role("search"),
-		h.Input(h.Type("search"), h.Name("q"), h.Value(f.filter.search), h.Aria("label", "Search"), h.AutoComplete("off"),
-			h.Placeholder("Search names, hosts and findings (/)")),
+		searchInput(f.filter.search, "Search names, hosts and findings"),
 		namespace,
+		choice("state", f.filter.state, func(*Instance) string { return "" }, stateProblem, stateFault, stateUnknown),
 		choice("grade", f.filter.grade, func(i *Instance) string { return i.Grade }),
 		choice("zone", f.filter.site, func(i *Instance) string { return i.Site }),
 		choice("engine", f.filter.engine, func(i *Instance) string { return i.Engine }),
-		hidden("by", string(f.By)), hidden("host", f.Host), h.NoScript(h.Button(g.Text("Apply"))),
+		hidden("by", string(f.By)), hidden("host", f.Host), hidden("sort", f.request.query.Get("sort")),
+		h.NoScript(h.Button(g.Text("Apply"))),
 	)
+}
+
+func searchInput(value, hint string) g.Node {
+	return h.Input(h.Type("search"), h.Name("q"), h.Value(printable(value)), h.Aria("label", "Search"), h.AutoComplete("off"),
+		h.Placeholder(hint+" (/)"))
 }
 
 // list renders one row for each instance.
 func (f Fleet) list() g.Node {
 	t := dataTable{columns: []string{"Instance", "Health", "Load, 10 min", "Calls/s", "p99", "Errors/s", "CPU", "Memory", "Lag"}}
-	shown := f.Instances[:min(len(f.Instances), maxRows)]
-	for _, i := range shown {
+
+	top := float32(1)
+	for i := range f.Instances {
+		top = max(top, highestOf(f.Instances[i].Trend))
+	}
+
+	for _, i := range f.Instances {
 		name := h.A(h.Href(instancePath(&i)), g.If(f.Namespace == "", h.Span(text(i.Namespace+"/"))), h.B(text(or(i.Server, i.Pod))))
 		load := durationCell(nil)
 		if i.latestLoad() >= 0 {
 			load = numberCell(i.latestLoad())
-			load.content = h.Div(h.Class("load "+i.health()), sparkline(i.Trend, 1), h.Span(load.content))
+			load.content = h.Div(h.Class("load "+i.health()), sparkline(i.Trend, top), h.Span(load.content))
 		}
 		t.add(cell{content: g.Group{name, h.Small(text(joined(i.Engine, i.Role, i.Grade, i.Node)))}}, i.healthCell(), load,
 			i.cell(guard.Rate, 0), i.cell(guard.P99, 0), i.cell(guard.Errors, 0),
 			i.cell(guard.CPU, i.CPULimit), i.cell(guard.MemoryInUse, i.MemoryLimit), i.cell(guard.Lag, 0))
 	}
-	return h.Div(h.Class("fleet"), t.draw(), omittedNote(len(f.Instances)-len(shown), "instances"))
+	return h.Div(h.Class("fleet"), t.paged(f.request, rowsPerPage))
 }
 
 func (i *Instance) healthCell() cell {

@@ -26,7 +26,7 @@ func TestTheFleetIsCountedBeyondWhatIsShown(t *testing.T) {
 		f.Instances = append(f.Instances, page.Instance{Namespace: "bank", Cluster: fmt.Sprint("c", i/2), Pod: fmt.Sprint("pg-", i), Node: fmt.Sprint("n", i), Trouble: "no agent"})
 	}
 	for by, says := range map[page.By]string{
-		page.ByInstance: "200 more instances are not shown", page.ByHost: "200 more hosts are not shown", page.ByData: "200 more instances are not shown",
+		page.ByInstance: "1 to 500 of 700", page.ByHost: "1 to 500 of 700", page.ByData: "1 to 125 of 350",
 	} {
 		f.By = by
 		text := textOf(t, f.Main())
@@ -76,17 +76,17 @@ func TestDataNodesAndGatewaysAreApart(t *testing.T) {
 }
 
 func TestATimelineGoesOnToTheDeadline(t *testing.T) {
-	text := textOf(t, drill().Main(noon))
-	for _, says := range []string{"ledger-postgresql-1: active for 30s", "ledger-postgresql-2: ended after 19s", "11:59:30 UTC12:00:30 UTC12:01:30 UTC", "Time remaining1m30s"} {
+	text := textAt(t, bankSite(t), runningPath)
+	for _, says := range []string{"ledger-postgresql-1: active for 30 s", "ledger-postgresql-2: ended after 19 s", "11:59:30 UTC12:00:30 UTC12:01:30 UTC", "Time remaining90 s"} {
 		require.Contains(t, text, says)
 	}
 }
 
 func TestAReportDoesNotChange(t *testing.T) {
 	var b strings.Builder
-	require.NoError(t, page.Frame{}.Write(&b, pages()["beside"]))
-	require.NotContains(t, b.String(), "live.js")
+	require.NoError(t, page.Frame{}.Write(&b, pages(t)[twoRunsPath]))
+	require.NotContains(t, b.String(), `class="live"`)
 	require.NotContains(t, b.String(), "http-equiv=\"refresh\"")
-	require.Contains(t, textOf(t, pages()["beside"]), "duration|60 s|2 min|")
+	require.Contains(t, textOf(t, pages(t)[twoRunsPath]), "duration|60 s|2 min|")
 	require.Contains(t, b.String(), `href="reports/core-banking/ledger-replica-slow-41/beside/ledger-replica-slow-39"`)
 }

@@ -9,6 +9,8 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/sql/sqlformat"
+	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // number formats a value with at most three significant digits.
@@ -93,4 +95,28 @@ func printable(s string) string {
 		}
 		return r
 	}, s)
+}
+
+// folded hides what needs no action below its summary.
+func folded(summary string, content ...g.Node) g.Node {
+	return h.Details(h.Class("more"), h.Summary(text(summary)), g.Group(content))
+}
+
+// sqlBlock renders a statement with a line for each clause, and a button that copies it.
+func sqlBlock(statement string) g.Node {
+	return report.CodeBlock("statement", sqlformat.Format(statement))
+}
+
+// commandBlock renders a command or a script as it is, with a button that copies it.
+func commandBlock(command string) g.Node { return report.CodeBlock("command", command) }
+
+// trueFirst compares for sorting.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
 }

@@ -1,11 +1,16 @@
 package page
 
 import (
-	_ "embed" // for the styles and scripts
+	"cmp"
+	"embed"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	g "maragu.dev/gomponents"
@@ -14,51 +19,80 @@ import (
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
+//go:embed *.css *.js
+var assets embed.FS
+
+// joinedAssets returns the content of the files that match some patterns.
+func joinedAssets(patterns ...string) string {
+	var all strings.Builder
+	added := map[string]bool{}
+	for _, pattern := range patterns {
+		names, _ := fs.Glob(assets, pattern) // the patterns are constants
+		for _, name := range names {
+			content, _ := assets.ReadFile(name) // it is embedded
+			if !added[name] {
+				all.Write(content)
+			}
+			added[name] = true
+		}
+	}
+	return all.String()
+}
+
 var (
-	//go:embed page.css
-	style string
-	//go:embed diagnosis.css
-	diagnosisStyle string
-	//go:embed database.css
-	databaseStyle string
-	//go:embed plan.css
-	planStyle string
-	//go:embed records.css
-	recordsStyle string
-	//go:embed chart.js
-	chartScript string
-	//go:embed table.js
-	tableScript string
-	//go:embed live.js
-	liveScript string
-	//go:embed access.js
-	accessScript string
+	// stylesheet starts with the rules that the others refine.
+	stylesheet = sync.OnceValue(func() string {
+		return report.Stylesheet() + joinedAssets("page.css", "diagnosis.css", "*.css")
+	})
+	// exportScript works without a server.
+	exportScript = sync.OnceValue(func() string { return joinedAssets("chart.js", "table.js", "copy.js") })
+	liveScript   = sync.OnceValue(func() string { return exportScript() + joinedAssets("update.js", "live.js") })
 )
 
 // Stylesheet returns the CSS of all pages.
-func Stylesheet() string {
-	return report.Stylesheet() + style + diagnosisStyle + databaseStyle + planStyle + recordsStyle
-}
-
-// Script returns the JavaScript of all pages.
-func Script() string { return chartScript + tableScript + liveScript }
+func Stylesheet() string { return stylesheet() }
 
 // Main is the content of a page below the navigation bar.
 type Main struct {
 	title string
 	body  g.Node
-	// static disables live updates. The page then loads the script only if it is interactive.
-	static, interactive bool
+	// status is that of the response, or 0 for success.
+	status int
+	// static disables live updates.
+	static bool
+	// redirect is the address of the page to show instead.
+	redirect string
 	// File is the name under which an exported page is saved.
 	File string
-	// contentType is set for a file that is no page, with its content.
-	contentType, content string
+	// contentType and content are set for a file that is no page.
+	contentType string
+	content     func(io.Writer) error
+	// untrusted is true for a file that other users have written. The browser shows it in a sandbox.
+	untrusted bool
 	// Halted is true if the kill switch is on.
 	Halted bool
 }
 
+// download returns a file to save.
+func download(name, contentType, content string) Main {
+	return Main{
+		File:        name,
+		contentType: contentType,
+		content: func(w io.Writer) error {
+			_, err := io.WriteString(w, content)
+			return err
+		},
+	}
+}
+
+// Status returns the HTTP status.
+func (m Main) Status() int { return cmp.Or(m.status, http.StatusOK) }
+
 // Render writes only the content, for a live update.
 func (m Main) Render(w io.Writer) error {
+	if m.body == nil {
+		return errors.New("this address has no live updates")
+	}
 	if err := m.node().Render(w); err != nil {
 		return fmt.Errorf("write page: %w", err)
 	}
@@ -74,31 +108,32 @@ func (m Main) node() g.Node {
 
 // Write writes the whole page.
 func (f Frame) Write(w io.Writer, m Main) error {
-	if m.contentType != "" {
-		_, err := io.WriteString(w, m.content)
-		return err
+	if m.content != nil {
+		return m.content(w)
 	}
 	if m.File != "" {
 		return writeExport(w, m)
 	}
-	link := func(to, text string) g.Node { return h.A(h.Href(to), g.Text(text)) }
+
 	onController := f.User != ""
 	head := g.Group{
 		h.Base(h.Href(or(f.Base, "/"))), h.Link(h.Rel("stylesheet"), h.Href(or(f.Base, "/")+"style.css")),
-		g.If(!m.static || m.interactive, h.Script(h.Src("live.js"), h.Defer())),
+		h.Script(h.Src("live.js"), h.Defer()),
 		g.If(onController, h.Script(h.Src("access.js"), h.Defer())),
 		g.If(!m.static, h.NoScript(h.Meta(g.Attr("http-equiv", "refresh"), h.Content("15")))),
 	}
 	return writeHTML(w, m.title, head, g.If(!m.static, h.Class("live")),
-		h.Nav(h.B(g.Text("Mooring")), link("./", "Fleet"), link(inspectionPath, "Inspection"), link(recordsPath, "Records"),
-			g.If(f.Nodes, link("nodes", "Nodes")),
-			g.If(onController, g.Group{link("experiments", "Experiments"), link("reports", "Reports")}),
+		h.Nav(h.B(g.Text("Mooring")), g.Map(routes(), f.menuLink),
 			h.Small(h.Class("updated"), g.Text("Updated "), h.Span(h.ID("as-of"), g.Text(f.Now.Format(stampLayout)))),
 			g.If(onController, h.Form(h.Method("post"), h.Action("logout"),
 				h.Small(g.Text(f.User+" ")), h.Button(g.Text("Log out"))))),
 		h.P(h.ID("stale"), h.Class("alert"), h.Role("alert"), g.Attr("hidden")),
 		h.Main(m.node()),
 	)
+}
+
+func (f Frame) menuLink(x route) g.Node {
+	return g.If(x.menu != "" && f.Access&x.needs == x.needs, h.A(h.Href(or(x.pattern[1:], "./")), g.Text(x.menu)))
 }
 
 // Login writes the login form. message explains why the previous token was rejected, and is
@@ -171,14 +206,12 @@ func share(text string, value, limit float64, limitText string) g.Node {
 
 const stampLayout = "15:04:05 MST"
 
-// Stamp formats a time of day in UTC.
-func Stamp(t time.Time) string { return t.UTC().Format(stampLayout) }
-
-func clock(t time.Time) string {
+// dateTime formats a time in its own zone. It returns "" for the zero value.
+func dateTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return t.UTC().Format(time.DateTime)
+	return t.Format(report.DateTimeLayout)
 }
 
 // joinNames joins the first three names with commas, and appends the number of remaining names.

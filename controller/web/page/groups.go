@@ -102,6 +102,9 @@ func troubled(all []Instance) string {
 	return fmt.Sprintf("%d of %d with problems", n, len(all))
 }
 
+// clustersPerFleetPage have about as many rows as a page of instances.
+const clustersPerFleetPage = rowsPerPage / 4
+
 const sums = "For a group of instances, p99 and lag show the worst instance. The other columns show the sum of the measured values."
 
 func (f Fleet) byHost() g.Node {
@@ -113,7 +116,7 @@ func (f Fleet) byHost() g.Node {
 	}
 	all := grouped(known, f.Instances, func(i *Instance) group { return group{name: i.Node} })
 	worstFirst(all)
-	shown := all[:min(len(all), maxRows)]
+	shown, links := pageOf(f.request, all, rowsPerPage)
 	titles := slices.Concat([]string{"Host", "State", "Instances"}, loadTitles)
 	return g.Group{
 		table("numbers", titles, g.Map(shown, func(x group) g.Node {
@@ -124,7 +127,7 @@ func (f Fleet) byHost() g.Node {
 			sum := aggregate(x.all)
 			return row(titles, slices.Concat([]g.Node{name, stateCell(sum.Faults, x.trouble, "ready"), g.Text(strconv.Itoa(len(x.all)))}, sum.load())...)
 		})),
-		omittedNote(len(all)-len(shown), "hosts"),
+		links,
 		h.P(h.Class("soft"), g.Text(sums)),
 	}
 }
@@ -144,16 +147,9 @@ func (f Fleet) byCluster(gateways bool, none string) g.Node {
 		}
 	}
 	worstFirst(all)
-	var rows g.Group
-	shown := 0
-	for _, x := range all {
-		if shown > 0 && shown+len(x.all) > maxRows {
-			break
-		}
-		shown += len(x.all)
-		rows = append(rows, x.rows())
-	}
-	return g.Group{table("numbers", instanceTitles, rows), omittedNote(len(own)-shown, "instances"), h.P(h.Class("soft"), g.Text(sums))}
+
+	shown, links := pageOf(f.request, all, clustersPerFleetPage)
+	return g.Group{table("numbers", instanceTitles, g.Map(shown, group.rows)), links, h.P(h.Class("soft"), g.Text(sums))}
 }
 
 // lacksPrimary reports whether the instances include a replica but no primary.

@@ -3,11 +3,7 @@ package page
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net/url"
-	"strings"
 
-	"k8s.io/apimachinery/pkg/util/validation"
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
@@ -16,55 +12,75 @@ import (
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
-const inspectionPath = "inspection"
+const (
+	inspectionPath  = "inspection"
+	inspectionTitle = "Inspection"
+	clustersPerPage = 50
+)
 
 func inspectionAddress(namespace, database, action string) string {
 	return withQuery(inspectionPath, map[string]string{"namespace": namespace, "database": database, "action": action})
 }
 
-func inspectionLink(label, namespace, database, action string, more ...g.Node) g.Node {
-	return h.A(h.Class("button"), h.Href(inspectionAddress(namespace, database, action)), g.Group(more), g.Text(label))
-}
-
 // inspectionPage shows the audit of a database, a namespace or the fleet. It reads the servers only on request.
-func (s Source) inspectionPage(ctx context.Context, q url.Values) (Main, error) {
-	namespace, database, action := strings.TrimSpace(q.Get("namespace")), q.Get("database"), q.Get("action")
-	switch {
-	case s.Audit == nil:
-		return Main{}, ErrNotFound
-	case namespace != "" && validation.IsDNS1123Label(namespace) != nil:
-		return Main{}, fmt.Errorf("%w: %q is not the name of a namespace", errInvalid, namespace)
+func (s Source) inspectionPage(ctx context.Context, r request) (Main, error) {
+	f := newForm(r.query)
+	namespace := or(f.namespace(), s.Namespace)
+	database := f.name("database")
+	action := f.text("action")
+
+	form := h.Form(h.Class("scope"), h.Action(inspectionPath),
+		f.input("namespace", "Namespace", ""),
+		f.input("database", "Database", ""),
+		h.Button(g.Text("Show")),
+	)
+	if !f.valid() {
+		return invalidInput(inspectionTitle, form), nil
 	}
-	m := Main{title: "Inspection", static: true}
-	form := h.Form(h.Method("get"), h.Action(inspectionPath),
-		h.Input(h.Name("namespace"), h.Value(namespace), h.Placeholder("Namespace"), h.Aria("label", "Namespace")), h.Button(g.Text("Show")))
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryAudit, Database: database, Refresh: action == "refresh"}
-	result, err := s.Audit(ctx, namespace, spec)
+
+	spec := v1alpha1.DiagnosticQuerySpec{
+		Type:     v1alpha1.QueryAudit,
+		Database: database,
+		Refresh:  action == "refresh",
+	}
+	result, err := ask[report.Inspection](ctx, s, namespace, spec)
 	if namespace == "" && errors.Is(err, query.ErrForbidden) {
-		m.body = g.Group{h.H1(g.Text(m.title)), note("You may not inspect the whole fleet. Choose a namespace."), form}
-		return m, nil
+		return emptyInput(inspectionTitle, form, "You may not inspect the whole fleet. Choose a namespace."), nil
 	}
 	if err != nil {
-		return Main{}, err
+		return failedInput(inspectionTitle, form, err), nil
 	}
-	if action == "export" {
-		m.File, m.body = "inspection-"+result.Time.Format("20060102-1504")+".html", g.Group{h.H1(g.Text(m.title)), result.Content("")}
+
+	zone := r.now.Location()
+	switch action {
+	case "refresh":
+		// Reloading the result must not inspect again, which would also empty the list of changes.
+		return Main{redirect: inspectionAddress(namespace, database, "")}, nil
+	case "export":
+		m := Main{
+			title: inspectionTitle,
+			File:  "inspection-" + result.Time.In(zone).Format("20060102-1504") + ".html",
+			body:  g.Group{h.H1(g.Text(inspectionTitle)), note(dateTime(result.Time.In(zone))), result.Content(zone)},
+		}
 		return m, nil
 	}
-	m.body = g.Group{
-		h.Header(h.Class("title"), h.H1(g.Text(m.title)), note(joined(namespace, database)),
-			g.If(!result.Summary, inspectionLink("Inspect now", namespace, database, "refresh")),
-			inspectionLink("Export", namespace, database, "export", g.Attr("download"))),
-		form,
-		g.If(result.Running, h.P(g.Text("Some servers are still being read. "), inspectionLink("Reload", namespace, database, ""))),
-		inspected(result, inspectionAddress(namespace, database, "")),
-	}
-	return m, nil
-}
 
-func inspected(result *report.Inspection, address string) g.Node {
-	if len(result.Clusters) == 0 {
-		return note("No DatabasePolicy was found.")
+	shown := *result
+	var links g.Node
+	shown.Clusters, links = pageOf(r, result.Clusters, clustersPerPage)
+
+	reload := button(inspectionAddress(namespace, database, ""), "Reload")
+	body := g.Group{
+		h.Header(h.Class("title"),
+			h.H1(text(inspectionTitle+prefixed(": ", joined(namespace, database)))),
+			form,
+			g.If(!result.Summary, button(inspectionAddress(namespace, database, "refresh"), "Inspect now")),
+			button(inspectionAddress(namespace, database, "export"), "Export", g.Attr("download")),
+		),
+		g.If(result.Running, h.P(g.Text("Some servers are still being read. "), reload)),
+		g.If(len(result.Clusters) == 0, empty("No DatabasePolicy was found.")),
+		shown.Content(zone),
+		links,
 	}
-	return h.Section(h.Class("card"), result.Content(address))
+	return Main{title: inspectionTitle, body: body, static: true}, nil
 }

@@ -1,7 +1,9 @@
 package page
 
 import (
+	"context"
 	"slices"
+	"sync"
 	"time"
 
 	g "maragu.dev/gomponents"
@@ -51,6 +53,34 @@ type instancePage struct {
 	shown, earlier      query.Instance
 	reply               *agentpb.DiagnoseReply
 	steps, earlierSteps []guard.Step
+}
+
+func (s Source) instancePage(ctx context.Context, r request) (Main, error) {
+	v, err := r.view()
+	if err != nil {
+		return Main{}, err
+	}
+
+	var earlier *Period
+	var earlierErr error
+	var wg sync.WaitGroup
+	if v.compare != "" {
+		wg.Go(func() { earlier, earlierErr = s.Period(ctx, v.namespace, v.compared().spec()) })
+	}
+
+	period, err := s.Period(ctx, v.namespace, v.spec())
+	wg.Wait()
+	if err != nil {
+		return Main{}, err
+	}
+
+	p := newInstancePage(v, period, period.server(v.server))
+	if earlierErr != nil {
+		p.earlier.Error = earlierErr.Error()
+	} else if earlier != nil {
+		p.compareWith(earlier)
+	}
+	return v.main(v.pod, p.draw()), nil
 }
 
 func newInstancePage(v view, period *Period, shown query.Instance) *instancePage {
@@ -121,9 +151,7 @@ func (p *instancePage) header() g.Node {
 			prefixed("cluster ", i.Cluster), prefixed("grade ", i.Grade), prefixed("on ", i.Node), i.Site,
 			prefixed("NUMA node ", i.Zone))),
 		g.If(len(p.period.Instances) > 1, h.Div(h.Class("choices"), g.Map(p.period.Instances, server))),
-		g.If(p.digest != "" && i.Database != "" && !p.export,
-			p.ofDatabase(i.Database).link(h.Class("button"), g.Text("Compare all shards"))),
-		p.exportLink("Export"),
+		p.instanceLinks(),
 	)
 }
 
@@ -178,10 +206,8 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 			line("Also:", text(first.GetTitle()))
 			lines = append(lines, nextStep(first))
 		} else {
-			line("Next step:", g.Group{
-				g.Text("see whether and why its container ended with "),
-				h.Code(h.Class("command"), text("kubectl mooring diagnose -n "+p.namespace+" "+p.pod)),
-			})
+			line("Next step:", g.Text("see whether and why its container ended."))
+			lines = append(lines, commandBlock("kubectl mooring diagnose -n "+p.namespace+" "+p.pod))
 		}
 	case first != nil && (!p.live || first.GetUntil() == nil):
 		level, title, when = first.GetSeverity(), first.GetTitle(), p.when(first)

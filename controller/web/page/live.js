@@ -9,19 +9,6 @@ function warn(reason) {
 	stale.hidden = false;
 }
 
-// update changes only what differs, so that the focus, inputs, open sections and selected text stay.
-function update(old, next) {
-	if (old.isEqualNode(next)) return;
-	if (old.nodeName !== next.nodeName || old.nodeType !== Node.ELEMENT_NODE) return old.replaceWith(next);
-	if (old.matches("details.period[open]")) return;
-	if (old.matches("details") && old.dataset.key === next.dataset.key) next.open = old.open;
-	for (const {name} of [...old.attributes]) if (!next.hasAttribute(name)) old.removeAttribute(name);
-	for (const {name, value} of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
-	const before = [...old.childNodes], after = [...next.childNodes];
-	after.forEach((child, i) => before[i] ? update(before[i], child) : old.append(child));
-	before.slice(after.length).forEach(child => child.remove());
-}
-
 function show(html) {
 	clearTimeout(pending);
 	if (selecting()) return void (pending = setTimeout(show, 200, html));

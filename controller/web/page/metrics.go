@@ -184,7 +184,10 @@ func (p *instancePage) metrics() g.Node {
 		g.If(unknown != nil, note("Not measured: "+joined(unknown...)))))
 }
 
+// separator is between the parts of a line.
+const separator = " · "
+
 // joined separates the texts that are not empty.
 func joined(texts ...string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(s string) bool { return s == "" }), " · ")
+	return strings.Join(slices.DeleteFunc(slices.Clone(texts), func(s string) bool { return s == "" }), separator)
 }

@@ -4,20 +4,26 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // Frame is the data for the navigation bar and footer of every page.
 type Frame struct {
-	// User is the logged-in user, and Now is the time of the request. A site without a login has only the pages of a
-	// Source.
-	User string
-	Now  time.Time
-	// Nodes is true if the user may view nodes.
-	Nodes bool
+	// User is the logged-in user, if the site has a login. Now is the time of the request.
+	User   string
+	Now    time.Time
+	Access Access
 	// Base is the path of the fleet page. The default is "/".
 	Base string
 }
+
+// Access is a set of the pages that only some users can open.
+type Access int
+
+// The members of an Access.
+const (
+	SeesNodes Access = 1 << iota
+	SeesDrills
+)
 
 // By specifies how the fleet overview groups instances.
 type By string
@@ -26,6 +32,7 @@ type By string
 const (
 	ByInstance By = ""
 	ByHost     By = "host"
+	ByDatabase By = "database"
 	// ByData shows the servers that store data, and ByGateway those that forward statements to them.
 	// Both group by database cluster.
 	ByData    By = "data"
@@ -51,6 +58,7 @@ type Fleet struct {
 	// OneNamespace is true if the other namespaces cannot be listed, so that the user has to type a name.
 	OneNamespace bool
 
+	request    request
 	filter     filter
 	unfiltered []Instance
 }
@@ -100,9 +108,11 @@ type ShardState struct {
 	Is, Severity, Title string
 }
 
-// Node is one machine.
+// Node is one machine. A list of them answers a query of type Nodes.
 type Node struct {
 	Name, Version string
+	// Pool is the NodePool that sets its thresholds, or empty.
+	Pool string
 	// Trouble explains why the node's agent is unavailable.
 	Trouble string
 	Zones   []Zone
@@ -110,6 +120,8 @@ type Node struct {
 	Lines []Line
 	// Loose lists the instances that can use several NUMA nodes.
 	Loose []Instance
+	// Unseen lists the instances that its agent does not report: they are down, or the agent is.
+	Unseen []Instance
 }
 
 // Zone is one NUMA node.
@@ -129,52 +141,4 @@ type Line struct {
 	Blue, Yellow, Red float64
 	// Level is the highest threshold exceeded: "blue", "yellow" or "red", or "free" for none.
 	Level string
-}
-
-// Experiment summarizes a ChaosExperiment for a list.
-type Experiment struct {
-	Namespace, Name, Fault, Policy, Phase string
-	Created, Ended                        time.Time
-	Over                                  bool
-	// Report is true if the UI can show a report. File is the location of the archived copy.
-	Report bool
-	File   string
-	// Before names the previous run of this experiment that has a report, or is empty.
-	Before string
-}
-
-// Drill is a ChaosWorkflow that has a report.
-type Drill struct {
-	Namespace, Name, Phase, Progress, Says string
-	Ended                                  time.Time
-	// Report is true if the UI can show a report. File is the location of the archived copy.
-	Report bool
-	File   string
-}
-
-// Course contains the details of an experiment.
-type Course struct {
-	Experiment
-	Began, Deadline time.Time
-	Hits            int64
-	Targets         []Target
-	Events          []Event
-	Scenario        *v1alpha1.Scenario
-}
-
-// Target is an instance into which an experiment injects its fault.
-type Target struct {
-	Pod, Node, Role, State, Message string
-	Hits                            int64
-	Began, Ended                    time.Time
-	Recovered                       bool
-	// Figures are the instance's current metrics.
-	Figures guard.Figures
-}
-
-// Event is a state change in an experiment's timeline.
-type Event struct {
-	Time time.Time
-	Text string
-	Bad  bool
 }

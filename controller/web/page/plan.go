@@ -1,7 +1,7 @@
 package page
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 
 	g "maragu.dev/gomponents"
@@ -27,16 +27,23 @@ func (p *instancePage) plans() g.Node {
 				title = "Last known plan"
 			}
 		}
+
+		var advice []*agentpb.IndexAdvice
+		if i == 0 {
+			advice = r.GetAdvice()
+		}
+
+		tree := p.plan(title, plan, other, advice)
 		if i < 2 {
-			drawn = append(drawn, p.plan(title, plan, other))
+			drawn = append(drawn, tree)
 		} else {
-			older = append(older, p.plan(title, plan, other))
+			older = append(older, tree)
 		}
 	}
 	notes := r.GetNotes()
 	if peer := p.shown.PeerPlan; peer != nil && len(all) > 0 {
 		if peer.Differs(all[0]) {
-			drawn = append(drawn, p.plan("Plan on "+peer.Name+", shard "+peer.Shard, peer.Plan.Value, all[0]))
+			drawn = append(drawn, p.plan("Plan on "+peer.Name+", shard "+peer.Shard, peer.Plan.Value, all[0], nil))
 		} else {
 			notes = append([]string{peer.Comparison(all[0])}, notes...)
 		}
@@ -53,15 +60,24 @@ func (p *instancePage) plans() g.Node {
 	}
 }
 
-// plan draws a tree, and marks the operators that the other plan lacks.
-func (v view) plan(title string, plan, other *agentpb.ExecutionPlan) g.Node {
+// plan draws a tree, and marks the operators that the other plan lacks. Every plan has a costliest operator, so that
+// is a problem only if an advised index would help it, or if the other plan does without it for much less.
+func (v view) plan(title string, plan, other *agentpb.ExecutionPlan, advice []*agentpb.IndexAdvice) g.Node {
+	const worseFactor = 2
+	isWorse := other.GetRoot().GetCost() > 0 && plan.GetRoot().GetCost() >= worseFactor*other.GetRoot().GetCost()
+
 	shared := map[string]bool{}
 	for n := range other.GetRoot().All() {
 		shared[n.Title()] = true
 	}
 	var draw func(n *agentpb.PlanNode) g.Node
 	draw = func(n *agentpb.PlanNode) g.Node {
-		return h.Li(operator(n, !shared[n.Title()]), g.If(len(n.GetChildren()) > 0, h.Ul(g.Map(n.GetChildren(), draw))))
+		differs := !shared[n.Title()]
+		needsIndex := slices.ContainsFunc(advice, func(a *agentpb.IndexAdvice) bool {
+			return n.GetTable() == "" || n.GetTable() == a.GetTable() // a sort has no table
+		})
+		isProblem := n.Costly() && (needsIndex || differs && isWorse)
+		return h.Li(operator(n, differs, isProblem), g.If(len(n.GetChildren()) > 0, h.Ul(g.Map(n.GetChildren(), draw))))
 	}
 	seen := "seen from " + v.clock(plan.GetFirstSeen().AsTime()) + " to " + v.clock(plan.GetLastSeen().AsTime())
 	return h.Div(h.Class("plan"), h.H3(text(title)),
@@ -69,7 +85,7 @@ func (v view) plan(title string, plan, other *agentpb.ExecutionPlan) g.Node {
 		h.Ul(draw(plan.GetRoot())))
 }
 
-func operator(n *agentpb.PlanNode, differs bool) g.Node {
+func operator(n *agentpb.PlanNode, differs, isProblem bool) g.Node {
 	var rows, cost string
 	if n.Rows != nil {
 		rows = "rows " + number(n.GetRows())
@@ -78,7 +94,7 @@ func operator(n *agentpb.PlanNode, differs bool) g.Node {
 		cost = "cost " + number(n.GetCost())
 	}
 	class, share := "operator", percentage(n.GetCostShare())
-	if n.Costly() {
+	if isProblem {
 		class += " costly"
 	}
 	details := joined(prefixed("as ", n.GetAlias()), prefixed("by ", strings.Join(n.GetColumns(), ", ")), rows, cost)
@@ -96,7 +112,7 @@ func (v view) indexAdvice(a *agentpb.IndexAdvice) g.Node {
 		return g.If(len(all) > 0, t.draw())
 	}
 	return g.Group{
-		h.P(h.Code(h.Class("command"), text(a.GetDdl()))),
+		sqlBlock(a.GetDdl()),
 		note(sentence(a.Verdict()) + " This DDL does not block writes. Mooring creates no index."),
 		list("Statements that it helps", a.GetHelps()), list("Writes that pay for it", a.GetWrites()),
 		g.If(len(a.GetWrites()) == 0, note("No write that would maintain it is among the tracked statements.")),
@@ -117,7 +133,7 @@ func (v view) plannedTables(all []*agentpb.PlannedTable) g.Node {
 			statistics = seconds(max(1, v.now.Sub(x.GetAnalyzed().AsTime()).Seconds())) + " old"
 		}
 		if x.GetModifiedRows() > 0 {
-			statistics += fmt.Sprintf(", %d rows changed", x.GetModifiedRows())
+			statistics += ", " + units.Counted(x.GetModifiedRows(), "row") + " changed"
 		}
 		indexes := g.Map(x.GetIndexes(), func(index *agentpb.TableIndex) g.Node { return h.Div(text(index.Description())) })
 		t.add(textCell(x.GetSchema()+"."+x.GetName()), cell{content: indexes}, textCell(statistics), rows,

@@ -19,7 +19,7 @@ func TestPlansAreDrawnAndNamesStayText(t *testing.T) {
 			{Root: &agentpb.PlanNode{Operator: "Sort", Children: []*agentpb.PlanNode{{Operator: "Index Scan", Index: name}}}},
 		},
 		Tables: []*agentpb.PlannedTable{{Name: name, Indexes: []*agentpb.TableIndex{{Name: name}}}},
-		Advice: []*agentpb.IndexAdvice{{Ddl: "CREATE INDEX ON " + name, Helps: []*agentpb.AffectedStatement{{Text: name}}}},
+		Advice: []*agentpb.IndexAdvice{{Table: name, Ddl: "CREATE INDEX ON " + name, Helps: []*agentpb.AffectedStatement{{Text: name}}}},
 		Notes:  []string{name},
 	}
 	var html strings.Builder

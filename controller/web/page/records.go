@@ -6,13 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
@@ -22,33 +19,16 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
-const recordsPath = "records"
-
-// searchField is a parameter of the search that has an input.
-type searchField struct{ name, label, example string }
-
-var searchFields = []searchField{
-	{"namespace", "Namespace", ""}, {"database", "Database", "all"}, {"pod", "Pod", "all"},
-	{"trace", "Trace ID", "or a traceparent"}, {"min", "At least", "500ms"}, {"digest", "Digest", ""},
-	{"user", "User", ""}, {"client", "Client", "10.2.0.0/16"}, {"table", "Table", "billing.cards"},
-	{"error", "Error code", "40P01"}, {"tag", "Tag", "route=/pay"}, {"rule", "Audit rule", "* for any"},
-	{"group", "Group by", "user,table or tag:route"},
-}
-
-// searchParameters have no text input.
-var searchParameters = []string{"kind", "order", "execution", "before"}
+const (
+	recordsPath  = "records"
+	recordsTitle = "Records"
+)
 
 // recordsPage shows a search of records, or one execution.
 type recordsPage struct {
 	view
+	input *form
 	reply *query.Records
-}
-
-// recordsView returns a search in the same period and scope.
-func (v view) recordsView(search map[string]string) view {
-	all := map[string]string{"namespace": v.namespace, "database": v.database, "pod": v.pod, "digest": v.digest}
-	maps.Copy(all, search)
-	return view{namespace: v.namespace, now: v.now, from: v.from, to: v.to, live: v.live, export: v.export, search: all}
 }
 
 // with changes the search, and returns to its first page.
@@ -59,112 +39,73 @@ func (v view) with(changes map[string]string) view {
 	return v
 }
 
-// recordsButton leads to the records of a view. Those of a statement start with the slowest.
-func (v view) recordsButton() g.Node {
-	if v.digest != "" {
-		return v.slowestButton(v.digest)
+func (s Source) recordsPage(ctx context.Context, r request) (Main, error) {
+	f := newForm(r.query)
+	if f.text("namespace") == "" {
+		r.query.Set("namespace", s.Namespace)
 	}
-	return g.If(!v.export && v.search == nil, v.recordsView(nil).link(h.Class("button"), g.Text("Records")))
-}
 
-func (v view) slowestButton(digest string) g.Node {
-	search := v.recordsView(map[string]string{"digest": digest, "order": "slowest"})
-	return g.If(!v.export, search.link(h.Class("button"), g.Text("Slowest executions")))
-}
-
-func (s Source) recordsPage(ctx context.Context, q url.Values, now time.Time) (Main, error) {
-	v := view{now: now.Truncate(time.Second), search: map[string]string{}}
-	for _, f := range searchFields {
-		v.search[f.name] = strings.TrimSpace(q.Get(f.name))
+	v := view{
+		namespace: f.namespace(),
+		now:       r.now,
+		search:    map[string]string{},
 	}
-	for _, name := range searchParameters {
-		v.search[name] = q.Get(name)
+	for _, name := range []string{"order", "execution", "before"} {
+		v.search[name] = f.text(name)
 	}
-	v.namespace = cmp.Or(v.search["namespace"], s.Namespace)
+	for _, field := range searchFields() {
+		v.search[field.name] = f.text(field.name)
+	}
 	v.search["namespace"] = v.namespace
-	if v.search["trace"] != "" && !q.Has("since") { // a user who has a trace ID need not know its time
-		q.Set("since", maxPeriod.String())
+
+	usual := defaultPeriod
+	if f.text("trace") != "" { // a user who has a trace ID need not know its time
+		usual = maxPeriod
 	}
-	v, err := v.withPeriod(q)
-	if err != nil {
-		return Main{}, err
+	v = v.withPeriod(f, usual)
+
+	spec := v.searchSpec(f)
+	if !f.valid() {
+		return invalidInput(recordsTitle, v.searchForm(f)), nil
 	}
-	p := &recordsPage{view: v}
-	spec, err := v.searchSpec()
-	if err != nil || v.namespace == "" {
-		hint := "Enter a namespace to search its records."
-		if err != nil {
-			hint = sentence(err.Error())
-		}
-		return Main{title: "Records", static: true, body: g.Group{p.form(), h.P(h.Class("alert"), text(hint))}}, nil
+	if v.namespace == "" {
+		return emptyInput(recordsTitle, v.searchForm(f), "Enter a namespace to search its records."), nil
 	}
-	format := q.Get("export")
+
+	format := f.text("export")
 	if format != "" {
 		spec.Records.Limit = v1alpha1.MaxRecords
 	}
 
-	p.reply, err = s.Records(ctx, v.namespace, spec)
+	reply, err := ask[query.Records](ctx, s, v.namespace, spec)
 	if err != nil {
-		return Main{}, err
+		return failedInput(recordsTitle, v.searchForm(f), err), nil
 	}
 
+	p := &recordsPage{
+		view:  v,
+		input: f,
+		reply: reply,
+	}
 	if format != "" {
 		return p.download(format)
 	}
-	return Main{title: "Records", body: p.draw(), static: true, interactive: true}, nil
-}
-
-func (v view) searchSpec() (spec v1alpha1.DiagnosticQuerySpec, _ error) {
-	q, spec := v.search, v.spec()
-	spec.Type, spec.Policy, spec.Pod, spec.Digest = v1alpha1.QueryRecords, "", q["pod"], q["digest"]
-	spec.Database = q["database"]
-	split := func(list string) []string {
-		return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
-	}
-	spec.Records = &v1alpha1.RecordSearch{
-		Kinds: split(q["kind"]), User: q["user"], Client: q["client"], Table: q["table"], Error: q["error"], Rule: q["rule"],
-		TraceID: q["trace"], Slowest: q["order"] == "slowest", GroupBy: split(q["group"]),
-	}
-	if q["tag"] != "" {
-		spec.Records.Tags = []string{q["tag"]}
-	}
-	least, err := time.ParseDuration(cmp.Or(q["min"], "0s"))
-
-	spec.Records.MinMicroseconds = least.Microseconds()
-	if err != nil {
-		return spec, fmt.Errorf("the duration %q needs a unit, as in 500ms", q["min"])
-	}
-
-	for name, field := range map[string]**metav1.MicroTime{"execution": &spec.Records.Execution, "before": &spec.Records.Before} {
-		if at, err := time.Parse(time.RFC3339, q[name]); err == nil {
-			*field = &metav1.MicroTime{Time: at}
-		} else if q[name] != "" {
-			return spec, fmt.Errorf("%s=%q must be an RFC 3339 time", name, q[name])
-		}
-	}
-	if v.namespace != "" && validation.IsDNS1123Label(v.namespace) != nil {
-		return spec, fmt.Errorf("%q is not the name of a namespace", v.namespace)
-	}
-	_, err = query.RecordFilter(spec)
-	return spec, err
+	return Main{title: recordsTitle, body: p.draw(), static: true}, nil
 }
 
 func (p *recordsPage) download(format string) (Main, error) {
-	m, content := Main{File: "records-" + p.namespace + "-" + p.to.Format("20060102-1504") + "." + format}, &strings.Builder{}
-	var err error
+	name := "records-" + p.namespace + "-" + p.to.Format("20060102-1504") + "." + format
+	var content strings.Builder
 	switch format {
 	case "csv":
-		m.contentType = "text/csv"
 		content.WriteString("\ufeff") // without it, Excel does not read the file as UTF-8
-		err = p.reply.WriteCSV(content)
+		err := p.reply.WriteCSV(&content)
+		return download(name, "text/csv", content.String()), err
 	case "json":
-		m.contentType = "application/json"
-		err = json.NewEncoder(content).Encode(p.reply)
-	default:
-		err = fmt.Errorf("%w: export=%q must be csv or json", errInvalid, format)
+		err := json.NewEncoder(&content).Encode(p.reply)
+		return download(name, "application/json", content.String()), err
 	}
-	m.content = content.String()
-	return m, err
+	return Main{}, fmt.Errorf("%w: export=%q must be csv or json", errInvalid, format)
 }
 
 func (p *recordsPage) draw() g.Node {
@@ -176,7 +117,7 @@ func (p *recordsPage) draw() g.Node {
 	failures := g.Map(p.reply.Failures(), func(s string) g.Node { return h.P(h.Class("alert"), text(sentence(s))) })
 	dropped := card("What is missing", h.Ul(g.Map(p.reply.Dropped(p.now.Location()), func(s string) g.Node { return h.Li(text(s)) })))
 	if p.search["execution"] == "" {
-		return g.Group{header, p.form(), failures, p.layers(), p.results(), dropped}
+		return g.Group{header, p.searchForm(p.input), failures, p.layers(), p.results(), dropped}
 	}
 	if len(p.reply.Records) == 0 {
 		return g.Group{header, failures, h.Section(h.Class("card"), empty("This execution is not stored.")), dropped}
@@ -189,23 +130,6 @@ func (p *recordsPage) downloadLink(format string) g.Node {
 	v.search = maps.Clone(v.search)
 	v.search["export"] = format
 	return h.A(h.Class("button"), h.Href(v.url()), g.Attr("download"), g.Text("Export "+strings.ToUpper(format)))
-}
-
-func (p *recordsPage) form() g.Node {
-	input := func(f searchField) g.Node {
-		return h.Label(g.Text(f.label), h.Input(h.Name(f.name), h.Value(p.search[f.name]), h.Placeholder(f.example)))
-	}
-	choice := func(name, label, unset string, values ...string) g.Node {
-		return h.Label(g.Text(label), h.Select(h.Name(name), h.Option(h.Value(""), g.Text(unset)),
-			g.Map(values, func(value string) g.Node { return h.Option(g.If(p.search[name] == value, h.Selected()), g.Text(value)) })))
-	}
-	var period g.Group
-	for name, value := range p.periodParameters() {
-		period = append(period, hidden(name, value))
-	}
-	return h.Section(h.Class("card"), p.with(nil).toolbar(), h.Form(h.Class("search"), h.Action(recordsPath),
-		g.Map(searchFields, input), choice("kind", "Kind", "all", agentpb.StoredKinds()...), choice("order", "Order", "latest", "slowest"),
-		period, h.Button(g.Text("Search"))))
 }
 
 func (p *recordsPage) results() g.Node {
@@ -239,7 +163,7 @@ func (p *recordsPage) recordTable() dataTable {
 	for _, r := range p.reply.Records {
 		x, sql := r.Record.Value, printable(r.Text())
 		t.add(cell{content: p.executionLink(r, h.Code(h.Class("sql"), h.Title(sql), g.Text(sql)))}, textCell(p.clock(r.End())),
-			textCell(r.Member), textCell(joined(append([]string{x.GetKind()}, x.GetRules()...)...)), textCell(x.GetCode()),
+			textCell(r.Member), textCell(joined(append([]string{x.GetKind()}, x.GetRules()...)...)), textCell(errorText(x.GetEngine(), x.GetCode())),
 			textCell(x.GetUser()), textCell(cmp.Or(r.Workload, x.GetClient())), textCell(joined(r.Tags()...)),
 			durationCell(x.GetDuration()), numberCell(float64(x.GetRows())))
 	}

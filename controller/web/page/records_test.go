@@ -22,7 +22,7 @@ import (
 func searchRecords(t *testing.T, address string) (body string, sent v1alpha1.DiagnosticQuerySpec) {
 	s := shop()
 	s.Namespace = "shop"
-	s.Records = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*query.Records, error) {
+	s.Query = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		r := query.Record{Member: "orders-0", Shard: markup, Probable: true}
 		r.Record.Value = &agentpb.Record{
 			Pod: "orders-0", Time: timestamppb.New(noon.Add(-1500 * time.Microsecond)), Duration: durationpb.New(time.Second),
@@ -53,7 +53,7 @@ func TestRecordsAreSearchedAndLeadToTheirExecution(t *testing.T) {
 	body, spec := searchRecords(t, "/records?database=orders&min=500ms&user=ann&tag=route%3D/pay&order=slowest&since=6h")
 	require.Equal(t, v1alpha1.DiagnosticQuerySpec{
 		Type: v1alpha1.QueryRecords, Database: "orders", WindowSeconds: 6 * 3600, Records: &v1alpha1.RecordSearch{
-			Kinds: []string{}, GroupBy: []string{}, MinMicroseconds: 500_000, User: "ann", Tags: []string{"route=/pay"}, Slowest: true,
+			MinMicroseconds: 500_000, User: "ann", Tags: []string{"route=/pay"}, Slowest: true,
 		},
 	}, spec)
 	require.Regexp(t, `orders-1 was not searched.*2 records match.*records\?execution=[^"]*59.9985Z&amp;namespace=shop&amp;pod=orders-0`, body)

@@ -1,81 +1,325 @@
 package page
 
 import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
 	"net/url"
+	"slices"
+	"sync"
+	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
-func (e *Experiment) reportPath() string {
+// runsPerPage are offered for comparison.
+const runsPerPage = 20
+
+// decoding lets one report be decoded at a time. Users can write report ConfigMaps, so a report may be very large.
+var decoding sync.Mutex
+
+func (e experiment) reportPath() string {
 	return "reports/" + url.PathEscape(e.Namespace) + "/" + url.PathEscape(e.Name)
 }
 
-func (e *Experiment) comparisonPath(other string) string {
+func (e experiment) comparisonPath(other string) string {
 	return e.reportPath() + "/beside/" + url.PathEscape(other)
 }
 
-// reports renders links to the HTML and JSON reports, and to a comparison with the previous run.
-func (e *Experiment) reports() g.Node {
-	links := g.Group{h.A(h.Href(e.reportPath()+"/html"), g.Text("page")), g.Text(" · "), h.A(h.Href(e.reportPath()+"/json"), g.Text("JSON"))}
-	if e.Before != "" {
-		links = append(links, g.Text(" · "), h.A(h.Href(e.comparisonPath(e.Before)), g.Text("compare with previous run")))
+// previousRuns has the name of the previous run with a report, by the path of an experiment. all starts with the latest.
+func previousRuns(all []experiment) map[string]string {
+	previous := map[string]string{}
+	latest := map[string]string{}
+	for _, e := range slices.Backward(all) {
+		previous[e.path()] = latest[e.series()]
+		if e.Status.Report != "" {
+			latest[e.series()] = e.Name
+		}
 	}
-	return links
+	return previous
 }
 
-// drills lists the reports of workflows. It returns nil if there are none.
-func drills(all []Drill) g.Node {
-	if len(all) == 0 {
+func (e experiment) reportLinks(previous string, attributes ...g.Node) g.Node {
+	if e.Status.Report == "" {
 		return nil
 	}
-	titles := []string{"Workflow", "Phase", "Report", "Ended (UTC)", "Namespace", "Steps", "Result", "File"}
-	return g.Group{h.H2(g.Text("Workflows")), table("", titles, g.Map(all, func(d Drill) g.Node {
-		links := g.Text("archived file only")
-		if d.Report {
-			path := "drills/" + url.PathEscape(d.Namespace) + "/" + url.PathEscape(d.Name)
-			links = g.Group{h.A(h.Href(path+"/html"), g.Text("page")), g.Text(" · "), h.A(h.Href(path+"/json"), g.Text("JSON"))}
+
+	comparison := h.A(h.Href(e.comparisonPath(previous)), g.Group(attributes), g.Text("Compare with the previous run"))
+	return g.Group{formatLinks(e.reportPath(), attributes...), g.If(previous != "", comparison)}
+}
+
+func formatLinks(path string, attributes ...g.Node) g.Node {
+	return g.Group{
+		h.A(h.Href(path+"/html"), g.Group(attributes), g.Text("Report")),
+		h.A(h.Href(path+"/json"), g.Group(attributes), g.Text("JSON")),
+	}
+}
+
+// reportCell has the links to a report, and the location of its archived copy.
+func reportCell(links g.Node, archived string) cell {
+	if links == nil {
+		links = g.Text("archived file only")
+	}
+	return cell{content: g.Group{h.Div(h.Class("links"), links), g.If(archived != "", h.Small(text(archived)))}}
+}
+
+func (s Source) reportsPage(ctx context.Context, r request) (Main, error) {
+	f := newForm(r.query)
+	namespace := or(f.namespace(), s.Namespace)
+	if !f.valid() {
+		return invalidInput("Reports", namespaceForm(f, r)), nil
+	}
+
+	experiments, err := s.experiments(ctx, r, namespace)
+	if err != nil {
+		return failedInput("Reports", namespaceForm(f, r), err), nil
+	}
+
+	workflows, err := s.Drills.Workflows(ctx, namespace)
+	if err != nil {
+		return failedInput("Reports", namespaceForm(f, r), err), nil
+	}
+
+	previous := previousRuns(experiments)
+	t := dataTable{columns: []string{"Experiment", "Verdict", "Fault", "Report", "Time"}}
+	for _, e := range experiments {
+		if e.Status.Report != "" || e.Status.ReportURL != "" {
+			links := reportCell(e.reportLinks(previous[e.path()]), e.Status.ReportURL)
+			t.add(e.nameCell(), e.verdict().cell(), e.faultCell(), links, timeCell(e.when()))
 		}
-		x := Experiment{Phase: d.Phase}
-		return row(titles, g.Text(d.Name), x.phase(), links, g.Text(clock(d.Ended)), g.Text(d.Namespace), g.Text(d.Progress), g.Group{h.Class("says"), g.Text(d.Says)}, g.Group{h.Class("says"), g.Text(d.File)})
-	}))}
+	}
+
+	ofWorkflows := workflowTable(workflows, r.now.Location()).paged(r.ofList("workflows"), drillsPerPage)
+	body := g.Group{
+		h.Header(h.Class("title"), h.H1(text("Reports"+prefixed(": ", namespace))), namespaceForm(f, r)),
+		g.If(ofWorkflows != nil, h.Section(h.Class("card drills"), h.H2(g.Text("Workflows")), ofWorkflows)),
+		h.Section(h.Class("card drills"),
+			h.H2(g.Text("Experiments")),
+			t.paged(r, drillsPerPage),
+			g.If(len(t.rows) == 0, empty("No reports found.")),
+			note("Each experiment that started gets a report 90 seconds after it ends. "+
+				"Deleting the experiment deletes its report, but not the archived file."),
+		),
+	}
+	return Main{title: "Reports", body: body}, nil
 }
 
-// Reports lists the reports of workflows and experiments in the given order. left is the number of
-// omitted experiments.
-func Reports(workflows []Drill, all []Experiment, left int) Main {
-	titles := []string{"Experiment", "Phase", "Report", "Ended (UTC)", "Namespace", "Fault", "Policy", "File"}
-	return Main{title: "Reports", body: g.Group{
-		h.H1(g.Text("Reports")),
-		h.P(h.Class("soft"), g.Text("Each experiment that started gets a report 90 seconds after it ends. Deleting the experiment deletes its report, but not the archived file.")),
-		drills(workflows),
-		g.If(len(workflows) > 0, h.H2(g.Text("Experiments"))),
-		table("", titles, g.Map(all, func(e Experiment) g.Node {
-			links := g.Text("archived file only")
-			if e.Report {
-				links = e.reports()
-			}
-			return row(titles, h.A(h.Href(e.path()), g.Text(e.Name)), e.phase(), links, g.Text(clock(e.Ended)), g.Text(e.Namespace), g.Text(e.Fault), g.Text(e.Policy), g.Group{h.Class("says"), g.Text(e.File)})
-		})),
-		g.If(len(all) == 0, h.P(h.Class("soft"), g.Text("No reports found."))),
-		g.If(left > 0, h.P(h.Class("soft"), g.Textf("%d older reports are not shown.", left))),
-	}}
+// workflowTable lists the workflows that have a report, starting with the latest.
+func workflowTable(all []v1alpha1.ChaosWorkflow, zone *time.Location) dataTable {
+	slices.SortFunc(all, func(a, b v1alpha1.ChaosWorkflow) int {
+		return cmp.Or(endOf(&b).Compare(endOf(&a)), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+
+	t := dataTable{columns: []string{"Workflow", "Verdict", "Steps", "Report", "Ended"}}
+	for i := range all {
+		w := &all[i]
+		if w.Status.Report == "" && w.Status.ReportURL == "" {
+			continue
+		}
+
+		var links g.Node
+		if w.Status.Report != "" {
+			links = formatLinks("drills/" + url.PathEscape(w.Namespace) + "/" + url.PathEscape(w.Name))
+		}
+		t.add(
+			cell{content: g.Group{text(w.Namespace + "/"), h.B(text(w.Name))}},
+			workflowVerdict(w, zone).cell(),
+			textCell(w.Status.Progress),
+			reportCell(links, w.Status.ReportURL),
+			timeCell(endOf(w).In(zone)),
+		)
+	}
+	return t
 }
 
-// Beside compares two runs of an experiment. others are further runs that the user can select instead of
-// b.
-func Beside(a, b Experiment, one, other *report.Report, others []Experiment) Main {
-	return Main{title: a.Name + " and " + b.Name, static: true, body: g.Group{
-		h.Small(g.Text("Comparison of two runs in namespace " + a.Namespace)), h.H1(g.Text(a.Name + " and " + b.Name)),
-		h.P(g.Text("Reports: "), h.A(h.Href(a.reportPath()+"/html"), g.Text(a.Name)), g.Text(" · "), h.A(h.Href(b.reportPath()+"/html"), g.Text(b.Name))),
-		report.Beside(a.Name, b.Name, one, other),
-		g.If(len(others) > 0, g.Group{
-			h.H2(g.Text("Other runs of this experiment")),
-			h.Ul(g.Map(others, func(e Experiment) g.Node {
-				return h.Li(h.A(h.Href(a.comparisonPath(e.Name)), g.Text(e.Name)), h.Small(g.Text(" "+clock(e.Ended)+", "+e.Phase)))
-			})),
-		}),
-	}}
+func workflowVerdict(w *v1alpha1.ChaosWorkflow, zone *time.Location) verdict {
+	v := verdict{
+		level: agentpb.HealthUnknown,
+		label: string(w.Status.Phase),
+	}
+	switch w.Status.Phase {
+	case v1alpha1.WorkflowSucceeded:
+		v.level = agentpb.HealthOK
+	case v1alpha1.WorkflowFailed:
+		v.level = agentpb.HealthCritical
+	}
+
+	complete := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.WorkflowComplete)
+	if complete != nil {
+		v.reason = report.WithReadableTimes(complete.Message, zone)
+	}
+	return v
+}
+
+func endOf(w *v1alpha1.ChaosWorkflow) time.Time {
+	ends := []time.Time{{}}
+	complete := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.WorkflowComplete)
+	if complete != nil {
+		ends = append(ends, complete.LastTransitionTime.Time)
+	}
+	for _, step := range w.Status.Steps {
+		ends = append(ends, kube.TimeOf(step.EndedAt))
+	}
+	return slices.MaxFunc(ends, time.Time.Compare)
+}
+
+// stored reads a report's ConfigMap. archived is its location in the archive, if any.
+func (s Source) stored(ctx context.Context, namespace, configMap, archived string) (map[string][]byte, error) {
+	hint := prefixed(" The report is also archived at ", archived)
+	if configMap == "" {
+		return nil, NotFoundError("The ConfigMap for the report could not be created in this namespace." + hint)
+	}
+
+	data, err := s.Drills.Report(ctx, namespace, configMap)
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil, NotFoundError(fmt.Sprintf("The ConfigMap %s that contained the report was deleted.%s", configMap, hint))
+	case apierrors.IsForbidden(err):
+		return nil, NotFoundError(fmt.Sprintf("Reports are read with your own permissions, and you cannot get ConfigMaps in "+
+			"namespace %s. The built-in ClusterRole view grants this permission.%s", namespace, hint))
+	case err != nil:
+		return nil, fmt.Errorf("read report: %w", err)
+	}
+	return data, nil
+}
+
+func (s Source) storedOf(ctx context.Context, e experiment) (map[string][]byte, error) {
+	if e.Status.Report == "" && e.Status.ReportURL == "" {
+		return nil, NotFoundError("There is no report yet. An experiment that started gets its report 90 seconds after it ends.")
+	}
+	return s.stored(ctx, e.Namespace, e.Status.Report, e.Status.ReportURL)
+}
+
+func (s Source) experimentReport(ctx context.Context, r request) (Main, error) {
+	all, err := s.experiments(ctx, r, r.part("namespace"))
+	if err != nil {
+		return Main{}, err
+	}
+
+	e, err := named(all, r.part("name"))
+	if err != nil {
+		return Main{}, err
+	}
+
+	data, err := s.storedOf(ctx, e)
+	if err != nil {
+		return Main{}, err
+	}
+	return reportFile(r, data)
+}
+
+func (s Source) workflowReport(ctx context.Context, r request) (Main, error) {
+	all, err := s.Drills.Workflows(ctx, r.part("namespace"))
+	if err != nil {
+		return Main{}, err
+	}
+
+	i := slices.IndexFunc(all, func(w v1alpha1.ChaosWorkflow) bool { return w.Name == r.part("name") })
+	if i < 0 {
+		return Main{}, ErrNotFound
+	}
+
+	status := all[i].Status
+	if status.Report == "" && status.ReportURL == "" {
+		return Main{}, NotFoundError("There is no report yet. It is created after the workflow finishes and its experiments have their reports.")
+	}
+
+	data, err := s.stored(ctx, r.part("namespace"), status.Report, status.ReportURL)
+	if err != nil {
+		return Main{}, err
+	}
+	return reportFile(r, data)
+}
+
+// reportFile is the stored page or JSON, which any user who can write ConfigMaps in the namespace controls.
+func reportFile(r request, data map[string][]byte) (Main, error) {
+	key := report.HTMLKey
+	contentType := "text/html"
+	if r.part("format") == "json" {
+		key = report.JSONKey
+		contentType = "application/json"
+	}
+
+	content, err := report.Open(data, key)
+	if err != nil {
+		return Main{}, err
+	}
+
+	m := Main{
+		File:        r.part("name") + "-report." + r.part("format"),
+		contentType: contentType,
+		untrusted:   true,
+		content: func(w io.Writer) error {
+			_, err := io.Copy(w, content)
+			return err
+		},
+	}
+	return m, nil
+}
+
+func (s Source) decodedReport(ctx context.Context, all []experiment, name string) (experiment, *report.Report, error) {
+	e, err := named(all, name)
+	if err != nil {
+		return e, nil, err
+	}
+
+	data, err := s.storedOf(ctx, e)
+	if err != nil {
+		return e, nil, err
+	}
+
+	decoding.Lock()
+	defer decoding.Unlock()
+	decoded, err := report.Read(data)
+	if err != nil {
+		return e, nil, NotFoundError(fmt.Sprintf("The report of %s cannot be read: %s.", name, err))
+	}
+	return e, decoded, nil
+}
+
+// twoRunsPage compares two runs of an experiment, and offers its other runs instead of the second.
+func (s Source) twoRunsPage(ctx context.Context, r request) (Main, error) {
+	all, err := s.experiments(ctx, r, r.part("namespace"))
+	if err != nil {
+		return Main{}, err
+	}
+
+	a, first, err := s.decodedReport(ctx, all, r.part("name"))
+	if err != nil {
+		return Main{}, err
+	}
+
+	b, second, err := s.decodedReport(ctx, all, r.part("other"))
+	if err != nil {
+		return Main{}, err
+	}
+
+	others := dataTable{columns: []string{"Compare with", "Verdict", "Time"}}
+	for _, e := range all {
+		if e.Status.Report != "" && e.series() == a.series() && e.Name != a.Name && e.Name != b.Name {
+			others.add(cell{content: h.A(h.Href(a.comparisonPath(e.Name)), text(e.Name))}, e.verdict().cell(), timeCell(e.when()))
+		}
+	}
+
+	title := a.Name + " and " + b.Name
+	body := g.Group{
+		h.Header(h.Class("title"),
+			h.H1(text(title)),
+			note("Two runs in namespace "+a.Namespace),
+			button(a.reportPath()+"/html", "First report"),
+			button(b.reportPath()+"/html", "Second report"),
+		),
+		h.Section(h.Class("card"), report.Beside(a.Name, b.Name, first, second)),
+		g.If(len(others.rows) > 0, h.Section(h.Class("card drills"), h.H2(g.Text("Other runs")), others.paged(r, runsPerPage))),
+	}
+	return Main{title: title, body: body, static: true}, nil
 }

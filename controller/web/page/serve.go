@@ -35,22 +35,38 @@ func ServeAsset(out http.ResponseWriter, in *http.Request) {
 	kind, body := "text/css", Stylesheet
 	switch in.URL.Path {
 	case "/live.js":
-		kind, body = "text/javascript", Script
+		kind, body = "text/javascript", liveScript
 	case "/access.js":
-		kind, body = "text/javascript", func() string { return accessScript }
+		kind, body = "text/javascript", func() string { return joinedAssets("access.js") }
 	}
 	out.Header().Set("Content-Type", kind+"; charset=utf-8")
 	fmt.Fprint(out, body())
 }
 
 // Serve writes a page as a response.
-func (f Frame) Serve(out http.ResponseWriter, m Main, status int) {
-	out.Header().Set("Content-Type", or(m.contentType, "text/html")+"; charset=utf-8")
-	if m.File != "" {
-		out.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": m.File}))
+func (f Frame) Serve(out http.ResponseWriter, m Main) {
+	header := out.Header()
+	if m.redirect != "" {
+		header.Set("Location", or(f.Base, "/")+m.redirect)
+		out.WriteHeader(http.StatusSeeOther)
+		return
 	}
-	out.WriteHeader(status)
-	_ = f.Write(out, m) // writes fail only if the client has disconnected
+
+	disposition := "attachment"
+	if m.untrusted {
+		// The browser must run no scripts, load nothing, and treat the file as another origin.
+		header.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; sandbox")
+		disposition = "inline"
+	}
+	if m.File != "" {
+		header.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": m.File}))
+	}
+
+	header.Set("Content-Type", or(m.contentType, "text/html")+"; charset=utf-8")
+	out.WriteHeader(m.Status())
+	if err := f.Write(out, m); err != nil {
+		panic(http.ErrAbortHandler) // otherwise a part of a file would look complete
+	}
 }
 
 // Stream serves /live. It sends the content of a page whenever that has changed, as server-sent events, until the

@@ -48,9 +48,9 @@ func serve(t *testing.T, source page.Source, now time.Time) *testSite {
 		default:
 			m, err := load(in.Context(), in.URL)
 			if err != nil {
-				m, _ = page.Failure(err)
+				m = page.Failure(err)
 			}
-			page.Frame{Base: "/base/", Now: now}.Serve(out, m, http.StatusOK)
+			page.Frame{Base: "/base/", Now: now}.Serve(out, m)
 		}
 	})))
 	t.Cleanup(server.Close)

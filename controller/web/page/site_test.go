@@ -96,9 +96,9 @@ func visit(t *testing.T, s page.Source, address string) (page.Main, int) {
 	require.NoError(t, err)
 	m, err := s.Page(t.Context(), u, noon)
 	if err != nil {
-		return page.Failure(err)
+		m = page.Failure(err)
 	}
-	return m, http.StatusOK
+	return m, m.Status()
 }
 
 func textAt(t *testing.T, s page.Source, address string) string {
@@ -109,9 +109,9 @@ func textAt(t *testing.T, s page.Source, address string) string {
 func TestFleetListsSickInstancesFirstAndFilters(t *testing.T) {
 	for address, want := range map[string]string{
 		"/":                        "4instances2with problems.*orders-0.*Critical.*ledger-0.*Warning.*fresh-0.*Unknown.*cache-0.*OK",
-		"/?q=BLOCKED+ord":          "1instances.*orders-0",
-		"/?grade=Core":             "1instances.*orders-0",
-		"/?engine=redis&zone=west": "1instances.*mysql.*fresh-0",
+		"/?q=BLOCKED+ord":          "1instance.*orders-0",
+		"/?grade=Core":             "1instance.*orders-0",
+		"/?engine=redis&zone=west": "1instance.*mysql.*fresh-0",
 		"/?q=nothing":              "No instance matches",
 	} {
 		require.Regexp(t, want, textAt(t, shop(), address), address)
@@ -207,8 +207,8 @@ func TestComparisonWithAnEarlierPeriod(t *testing.T) {
 
 func TestInvalidAddressesNameTheMistake(t *testing.T) {
 	for parameters, want := range map[string]string{
-		"since=1s": "from 30s", "since=9999h": "to 336h", "compare=year": "day or week", "from=2026-01-01T00:00": "to=",
-		"from=2026-01-02T00:00&to=2026-01-01T00:00": "choose a period", "from=2999-01-01T00:00&to=2999-01-02T00:00": "in the past",
+		"since=1s": "from 30 s", "since=9999h": "to 14 d", "compare=year": "day or week", "to=2026-01-01T00:00": "Enter the start",
+		"from=2026-01-02T00:00&to=2026-01-01T00:00": "ends after its start", "from=2999-01-01T00:00&to=2999-01-02T00:00": "in the past",
 	} {
 		m, status := visit(t, shop(), ordersPath+"?"+parameters)
 		require.Equal(t, http.StatusBadRequest, status, parameters)

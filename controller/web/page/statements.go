@@ -80,6 +80,12 @@ func (p *instancePage) statements() dataTable {
 	all := slices.SortedStableFunc(slices.Values(p.reply.GetDigests()), func(a, b *agentpb.DigestLoad) int {
 		return cmp.Compare(b.GetLoad(), a.GetLoad())
 	})
+
+	var highest float32
+	for _, d := range all {
+		highest = max(highest, highestOf(d.GetTrend()))
+	}
+
 	earlier := p.earlier.Diagnosis.Value.GetDigests()
 	for _, d := range all {
 		load, wait := waitCells(d, all[0].GetLoad())
@@ -90,7 +96,7 @@ func (p *instancePage) statements() dataTable {
 		} else if len(p.earlierSteps) > 0 {
 			load.content = g.Group{load.content, h.Small(h.Class("change"), g.Text("not listed before"))}
 		}
-		trend := cell{sparkline(d.GetTrend(), 1e-6), true, float64(slices.Max(append([]float32{-1}, d.GetTrend()...)))}
+		trend := cell{sparkline(d.GetTrend(), highest), true, float64(highestOf(d.GetTrend()))}
 		t.add(cell{content: p.statementLink(d.GetId(), d.GetText())}, load, wait, trend, calls, mean,
 			durationCell(d.GetP99()), optionalCell(d.ErrorsPerSecond))
 	}
@@ -106,7 +112,7 @@ func (p *instancePage) statement() g.Node {
 	case len(digests) > 0:
 		shares := waitsOf(digests[0])
 		content = g.Group{
-			h.Pre(h.Class("statement"), g.Text(statementText(p.digest, digests[0].GetText()))),
+			sqlBlock(statementText(p.digest, digests[0].GetText())),
 			h.P(h.Class("waits"), g.Map(waitSeries(), func(w series) g.Node {
 				share := shares[w.figure]
 				return g.If(share >= 0.001, h.Span(h.I(h.Class(w.class)), h.B(g.Text(percentage(share))), g.Text(" "+w.name)))

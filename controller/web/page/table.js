@@ -23,11 +23,12 @@ function arrange(root) {
 		tabs.forEach(tab => tab.setAttribute("aria-current", tab === chosen));
 		card.querySelectorAll("section").forEach(s => { s.hidden = s.dataset.tab !== chosen.dataset.tab; });
 	}
-	root.querySelectorAll("table.data").forEach(table => sortTable(table, settings().get("sort") ?? "-Load"));
+	root.querySelectorAll("table.data:not([data-partial])").forEach(table => sortTable(table, settings().get("sort") ?? "-Load"));
+	root.querySelectorAll("button.copy").forEach(button => { button.hidden = false; });
 }
 
 addEventListener("click", event => {
-	const tab = event.target.closest("button[data-tab]"), head = event.target.closest(".data th"), next = settings();
+	const tab = event.target.closest("button[data-tab]"), head = event.target.closest(".data:not([data-partial]) th"), next = settings();
 	if (tab) {
 		next.set("tab", tab.dataset.tab);
 	} else if (head) {

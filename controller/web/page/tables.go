@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 	g "maragu.dev/gomponents"
@@ -21,6 +22,11 @@ type cell struct {
 
 func textCell(s string) cell    { return cell{content: text(s)} }
 func numberCell(v float64) cell { return cell{g.Text(number(v)), true, v} }
+
+// countCell is not rounded, because a count can be compared with what it opens.
+func countCell(n uint64) cell { return cell{g.Text(fmt.Sprint(n)), true, float64(n)} }
+
+func timeCell(t time.Time) cell { return cell{text(dateTime(t)), true, float64(t.Unix())} }
 
 func shareCell(v float64) cell {
 	if v < 0 {
@@ -61,6 +67,12 @@ type dataTable struct {
 	title, note string
 	columns     []string
 	rows        [][]cell
+	// partial is true if the rows are only a part of the result. The script does not sort them then.
+	partial bool
+	// sortLinks has an address for each column by which the server can sort a partial table. order is the column by
+	// which it has, after a minus sign if it descends.
+	sortLinks map[string]string
+	order     string
 }
 
 func (t *dataTable) add(row ...cell) { t.rows = append(t.rows, row) }
@@ -71,13 +83,26 @@ func (t dataTable) draw() g.Node {
 	}
 	var head g.Group
 	for i, name := range t.columns {
-		head = append(head, h.Th(g.If(t.rows[0][i].numeric, h.Class("n")), h.Button(g.Text(name))))
+		head = append(head, h.Th(g.If(t.rows[0][i].numeric, h.Class("n")), t.heading(name)))
 	}
-	return h.Div(h.Class("scroll"), h.Table(h.Class("data"), h.THead(h.Tr(head)), h.TBody(g.Map(t.rows, func(row []cell) g.Node {
+	return h.Div(h.Class("scroll"), h.Table(h.Class("data"), g.If(t.partial, h.Data("partial", "")), h.THead(h.Tr(head)), h.TBody(g.Map(t.rows, func(row []cell) g.Node {
 		return h.Tr(g.Map(row, func(c cell) g.Node {
-			return h.Td(g.If(c.numeric, g.Group{h.Class("n"), h.Data("value", fmt.Sprintf("%.6g", c.value))}), c.content)
+			return h.Td(g.If(c.numeric, g.Group{h.Class("n"), h.Data("value", fmt.Sprintf("%.12g", c.value))}), c.content)
 		}))
 	}))))
+}
+
+func (t dataTable) heading(name string) g.Node {
+	if !t.partial {
+		return h.Button(g.Text(name))
+	}
+
+	address := t.sortLinks[name]
+	return g.Group{
+		g.If(t.order == name, h.Aria("sort", "ascending")),
+		g.If(t.order == "-"+name, h.Aria("sort", "descending")),
+		h.A(g.If(address != "", h.Href(address)), g.Text(name)),
+	}
 }
 
 // tables renders who and what caused the load. The script turns the sections into tabs.
@@ -88,7 +113,7 @@ func (p *instancePage) tables() g.Node {
 	all := slices.DeleteFunc(append([]dataTable{
 		p.statements(), p.transactions(),
 		p.loadBy("application"), p.loadBy("user"), p.loadBy("client"), p.loadBy("database"), p.loadBy("wait"),
-		p.connections(), p.changes(), p.errorLog(),
+		p.connections(), p.changes("Changes", isMarked), p.changes("New statements", isFirstCall), p.errorLog(),
 	}, p.loadByTags()...), func(t dataTable) bool { return len(t.rows) == 0 })
 	key := func(t dataTable) g.Node { return h.Data("tab", strings.ToLower(t.title)) }
 	return g.If(len(all) > 0, h.Section(h.Class("card tables"),

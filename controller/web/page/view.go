@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,16 +21,10 @@ const (
 	day = 24 * time.Hour
 	// minPeriod and maxPeriod are the limits of a query.
 	minPeriod, defaultPeriod, maxPeriod = 30 * time.Second, time.Hour, 14 * day
-	// inputLayout is the value of an input of type datetime-local.
-	inputLayout = "2006-01-02T15:04:05"
 )
 
 // comparisons has the distance of each period with which a view can be compared.
 var comparisons = map[string]time.Duration{"day": day, "week": 7 * day}
-
-var viewPath = regexp.MustCompile(`^/instances/([a-z0-9-]{1,63})/([a-z0-9.-]{1,253})(?:/statements/([\w-]{1,64}))?/?$`)
-
-var databasePath = regexp.MustCompile(`^/databases/([a-z0-9-]{1,63})/([\w.-]{1,253})(?:/statements/([\w-]{1,64}))?/?$`)
 
 // view is what the URL of a database, instance or statement page selects. The script keeps the tab and the sort order in
 // the URL's fragment.
@@ -53,54 +46,94 @@ type view struct {
 	requested string
 }
 
-func parseView(u *url.URL, now time.Time) (view, error) {
-	path, q := viewPath.FindStringSubmatch(u.Path), u.Query()
-	if path := databasePath.FindStringSubmatch(u.Path); path != nil {
-		v := view{namespace: path[1], database: path[2], digest: path[3], now: now.Truncate(time.Second), export: q.Has("export")}
-		return v.withPeriod(q)
-	}
-	if path == nil {
-		return view{}, ErrNotFound
-	}
+// view returns what the address of a database, an instance or a statement selects. Failure turns its error into a page
+// with the period's form.
+func (r request) view() (view, error) {
+	f := newForm(r.query)
 	v := view{
-		namespace: path[1], pod: path[2], digest: path[3], now: now.Truncate(time.Second),
-		server: q.Get("server"), compare: q.Get("compare"), export: q.Has("export"),
+		namespace: r.part("namespace"),
+		database:  r.part("database"),
+		pod:       r.part("pod"),
+		digest:    r.part("digest"),
+		now:       r.now,
+		export:    r.query.Has("export"),
 	}
-	v, err := v.withPeriod(q)
-	v.finding = q.Get("finding")
-	return v, err
-}
+	if v.pod != "" {
+		v.server = f.text("server")
+		v.compare = f.text("compare")
+	}
 
-func (v view) withPeriod(q url.Values) (view, error) {
-	if _, ok := comparisons[v.compare]; !ok && v.compare != "" {
+	if comparisons[v.compare] == 0 && v.compare != "" {
 		return v, fmt.Errorf("%w: compare=%q must be day or week", errInvalid, v.compare)
 	}
-	if !q.Has("from") && !q.Has("to") {
-		length, err := time.ParseDuration(cmp.Or(q.Get("since"), defaultPeriod.String()))
-		if err != nil || length < minPeriod || length > maxPeriod {
-			return v, fmt.Errorf("%w: since=%q must be a duration from 30s to 336h", errInvalid, q.Get("since"))
-		}
-		return v.last(length), nil
+
+	v = v.withPeriod(f, defaultPeriod)
+	if !f.valid() {
+		form := h.Section(h.Class("card"), h.Form(h.Class("search"), h.Action(r.path), periodInputs(f),
+			hidden("server", v.server), hidden("compare", v.compare), h.Button(g.Text("Show"))))
+		return v, inputError{errInvalid, invalidInput(or(v.pod, v.database), form)}
 	}
-	from, fromErr := v.parseTime(q, "from")
-	to, toErr := v.parseTime(q, "to")
-	if err := cmp.Or(fromErr, toErr); err != nil {
-		return v, err
+
+	if v.pod != "" {
+		v.finding = f.text("finding")
 	}
-	if !from.Before(to) || !from.Before(v.now) || to.Sub(from) > maxPeriod {
-		return v, fmt.Errorf("%w: choose a period that starts in the past, and ends within 14 days after that", errInvalid)
-	}
-	return v.between(from, to), nil
+	return v, nil
 }
 
-func (v view) parseTime(q url.Values, name string) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, inputLayout, "2006-01-02T15:04"} {
-		if t, err := time.ParseInLocation(layout, q.Get(name), v.now.Location()); err == nil {
-			return t, nil
+// withPeriod reads the fields since, or from and to. If they are empty or wrong, the view has the usual length.
+func (v view) withPeriod(f *form, usual time.Duration) view {
+	if f.text("from") == "" && f.text("to") == "" {
+		length := f.duration("since")
+		if length >= minPeriod && length <= maxPeriod {
+			return v.last(length)
 		}
+		if f.text("since") != "" {
+			f.reject("since", "choose a duration from 30 s to 14 d")
+		}
+		return v.last(usual)
 	}
-	return time.Time{}, fmt.Errorf("%w: %s=%q must be a time such as %s",
-		errInvalid, name, q.Get(name), v.now.UTC().Format(time.RFC3339))
+
+	from := f.time("from", v.now)
+	to := f.time("to", cmp.Or(from, v.now).Add(day))
+	if f.text("to") == "" {
+		to = v.now
+	}
+
+	switch {
+	case f.text("from") == "":
+		f.reject("from", "enter the start of the period")
+	case from.IsZero() || to.IsZero():
+	case !from.Before(v.now):
+		f.reject("from", "choose a period that starts in the past")
+	case !from.Before(to):
+		f.reject("to", "choose a period that ends after its start")
+	case to.Sub(from) > maxPeriod:
+		f.reject("to", "choose a period of up to 14 days")
+	default:
+		return v.between(from, to)
+	}
+	return v.last(usual)
+}
+
+// periodInputs has the period as it was typed.
+func periodInputs(f *form) g.Node {
+	if f.problems["since"] != "" {
+		return f.input("since", "Last", "")
+	}
+	return g.Group{f.input("from", "From", ""), f.input("to", "To", "")}
+}
+
+func (v view) main(title string, body g.Node) Main {
+	m := Main{
+		title: title,
+		body:  body,
+		// An open tab must not keep the agent reading days of history.
+		static: !v.live || v.length() > day,
+	}
+	if v.export {
+		m.File = title + "-" + v.from.Format("20060102-1504") + ".html"
+	}
+	return m
 }
 
 func (v view) length() time.Duration { return v.to.Sub(v.from) }
@@ -295,7 +328,7 @@ func (v view) toolbar() g.Node {
 func (v view) periodForm() g.Node {
 	input := func(name string, t time.Time) g.Node {
 		return h.Label(g.Text(capitalized(name)),
-			h.Input(h.Type("datetime-local"), h.Step("1"), h.Name(name), h.Value(t.Format(inputLayout)), h.Required()))
+			h.Input(h.Name(name), h.Value(t.Format(time.DateTime+" MST")), g.Attr("size", "24")))
 	}
 	return h.Details(h.Class("period"), h.Summary(g.Text(v.title())), h.Form(h.Action(v.path()),
 		input("from", v.from), input("to", v.to), hidden("server", v.server), hidden("compare", v.compare),

@@ -16,7 +16,7 @@ func TestAccountsNeedTheDiagnoseRole(t *testing.T) {
 	s := newSite(t)
 	s.allowDiagnosis("db")
 	var asked []v1alpha1.DiagnosticQuerySpec
-	s.web.Audit = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*report.Inspection, error) {
+	s.web.Queries[v1alpha1.QueryAudit] = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		asked = append(asked, spec)
 		return &report.Inspection{Clusters: []report.InspectedCluster{{Audit: &report.Audit{Checks: []report.AuditCheck{{
 			Items: []report.AuditItem{{Object: "alice<img>", Remedy: "<img>"}},
@@ -35,6 +35,7 @@ func TestAccountsNeedTheDiagnoseRole(t *testing.T) {
 	require.Contains(t, header.Get("Content-Disposition"), "inspection-")
 	s.get("db", "/inspection?namespace=db&action=refresh")
 	require.Equal(t, []v1alpha1.DiagnosticQuerySpec{
-		{Type: v1alpha1.QueryAudit, Database: "pg"}, {Type: v1alpha1.QueryAudit}, {Type: v1alpha1.QueryAudit, Refresh: true},
+		{Type: v1alpha1.QueryAudit, Database: "pg"}, {Type: v1alpha1.QueryAudit},
+		{Type: v1alpha1.QueryAudit, Refresh: true}, {Type: v1alpha1.QueryAudit}, // it leads to the page that only shows the result
 	}, asked)
 }

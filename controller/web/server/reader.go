@@ -34,11 +34,16 @@ type Reader struct {
 	skip func(namespace string) bool
 }
 
-// Answer is the responder.Handler for queries of type Fleet, Database and Period.
+// Answer is the responder.Handler for queries of type Fleet, Nodes, Database and Period.
 func (r Reader) Answer(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 	switch spec.Type {
 	case v1alpha1.QueryFleet:
-		return r.instances(ctx, namespace, "")
+		return r.fleet(ctx, namespace)
+	case v1alpha1.QueryNodes:
+		if namespace != "" {
+			return nil, errors.New("a query of type Nodes requires spec.allNamespaces")
+		}
+		return r.nodes(ctx, spec.Node)
 	case v1alpha1.QueryDatabase:
 		return r.diagnosis().Database(ctx, namespace, spec)
 	}
@@ -65,6 +70,11 @@ func (r Reader) period(ctx context.Context, namespace string, spec v1alpha1.Diag
 	}
 	p.Reply, p.Incidents, err = r.diagnosis().Period(ctx, namespace, spec)
 	return p, err
+}
+
+// fleet is instances with what only a comparison of several finds.
+func (r Reader) fleet(ctx context.Context, namespace string) ([]page.Instance, error) {
+	return r.instances(ctx, namespace, "")
 }
 
 // instances lists the servers with and without a policy. An empty namespace or pod selects all.
@@ -261,4 +271,15 @@ func addMeasurements(f guard.Figures, in *agentpb.Instance) {
 func isGateway(engine state.Engine, pod *corev1.Pod) bool {
 	return engine.Traits().Stateless ||
 		slices.Contains([]string{"gateway", "proxy", "router", "coordinator"}, pod.Labels["app.kubernetes.io/component"])
+}
+
+// order sorts false before true.
+func order(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
 }

@@ -64,6 +64,7 @@ func TestReportsAreListedAndOpened(t *testing.T) {
 	gone := s.experiment(func(e *v1alpha1.ChaosExperiment) {
 		e.Name, e.UID = "gone", ""
 		e.Status.Report, e.Status.ReportURL = "deleted", "s3://drills/gone.html"
+		e.Status.Fault = "freeze"
 	})
 	s.experiment(func(e *v1alpha1.ChaosExperiment) {
 		e.Name, e.UID, e.Status.ReportURL = "filed", "", "s3://drills/filed.html"
@@ -76,7 +77,7 @@ func TestReportsAreListedAndOpened(t *testing.T) {
 		{"db", "/reports", 200, []string{"reports/db/monday/html", "reports/db/monday/json", "reports/db/tuesday/beside/monday", "s3://drills/gone.html"}, []string{"reports/db/monday/beside", "lag"}},
 		{"else", "/reports", 200, []string{"No reports found"}, []string{"monday"}},
 		{"all", "/reports/db/monday/html", 200, []string{"<!doctype html>", "net-delay delay=300ms", "<svg"}, nil},
-		{"all", "/reports/db/tuesday/beside/monday", 200, []string{"800 → 200 (×0.25)", "800 → 100 (×0.125)", "<svg"}, []string{"live.js"}},
+		{"all", "/reports/db/tuesday/beside/monday", 200, []string{"800 → 200 (×0.25)", "800 → 100 (×0.125)", "<svg"}, []string{`class="live"`}},
 		{"all", "/experiments/db/tuesday", 200, []string{"reports/db/tuesday/html", "reports/db/tuesday/beside/monday"}, nil},
 		{"db", "/reports/db/monday/html", 404, []string{"you cannot get ConfigMaps in namespace db"}, []string{"net-delay"}},
 		{"db", "/reports/db/tuesday/beside/monday", 404, []string{"you cannot get ConfigMaps in namespace db"}, nil},

@@ -8,20 +8,16 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strings"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
-	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/queries/diagnosis"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/queries/responder"
 	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
@@ -51,15 +47,12 @@ type Leader func() (name string, self bool)
 
 // Server serves the web UI.
 type Server struct {
-	// Audit inspects a namespace or the fleet. Without it, there is no page for that.
-	Audit func(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*report.Inspection, error)
+	// Queries are the handlers of DiagnosticQueries, which also answer the pages.
+	Queries map[v1alpha1.QueryType]responder.Handler
 
-	kube      *kube.Client
-	agents    Agents
-	inventory *inventory.Inventory
-	liveness  Liveness
-	auth      *authenticator
-	leader    Leader
+	reader Reader
+	auth   *authenticator
+	leader Leader
 	// namespace is where the controller runs.
 	namespace string
 	log       *slog.Logger
@@ -68,24 +61,18 @@ type Server struct {
 	// interval.
 	streams chan struct{}
 	every   time.Duration
-	// reading ensures that only one report is decoded at a time. Users can write report ConfigMaps, so a
-	// report may be very large.
-	reading sync.Mutex
 	// updates limits the live updates that are built at a time.
 	updates slots
 }
 
 // NewServer returns a Server. It uses config to create its own clients for access reviews.
-func NewServer(
-	config *rest.Config, c *kube.Client, agents Agents, inv *inventory.Inventory, liveness Liveness, leader Leader,
-	namespace string, log *slog.Logger,
-) (*Server, error) {
+func NewServer(config *rest.Config, reader Reader, leader Leader, namespace string, log *slog.Logger) (*Server, error) {
 	auth, err := newAuthenticator(config, time.Now)
 	if err != nil {
 		return nil, err
 	}
 	return &Server{
-		kube: c, agents: agents, inventory: inv, liveness: liveness, auth: auth, leader: leader, namespace: namespace,
+		reader: reader, auth: auth, leader: leader, namespace: namespace,
 		log: log, now: time.Now, streams: make(chan struct{}, maxStreams), every: liveEvery, updates: make(slots, maxUpdates),
 	}, nil
 }
@@ -111,9 +98,10 @@ func (w *Server) Handler() http.Handler {
 	mux.HandleFunc("POST /login", w.login)
 	mux.HandleFunc("POST /logout", w.logout)
 	mux.HandleFunc("GET /live", w.live)
-	mux.HandleFunc("GET /reports/{namespace}/{name}/{as}", pages.limit(w.report))
-	mux.HandleFunc("GET /reports/{namespace}/{name}/beside/{other}", pages.limit(w.compare))
-	mux.HandleFunc("GET /drills/{namespace}/{name}/{as}", pages.limit(w.drill))
+	// Package page has the routes of all pages. These three are named, because they are promised to scripts.
+	mux.HandleFunc("GET /reports/{namespace}/{name}/{as}", pages.limit(w.show))
+	mux.HandleFunc("GET /reports/{namespace}/{name}/beside/{other}", pages.limit(w.show))
+	mux.HandleFunc("GET /drills/{namespace}/{name}/{as}", pages.limit(w.show))
 	mux.HandleFunc("GET /", pages.limit(w.show))
 	routes := belowSessionPath(mux)
 	return http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
@@ -123,23 +111,35 @@ func (w *Server) Handler() http.Handler {
 }
 
 func (w *Server) show(out http.ResponseWriter, in *http.Request) {
-	if v := w.enter(out, in); v != nil {
-		m, err := w.page(in.Context(), v, in.URL)
-		w.write(out, in, v, m, err)
+	v := w.enter(out, in)
+	if v == nil {
+		return
 	}
+
+	m, err := w.page(in.Context(), v, in, in.URL)
+	w.write(out, in, v, m, err)
 }
 
 // write writes a page, or explains why there is none.
 func (w *Server) write(out http.ResponseWriter, in *http.Request, v *viewer, m page.Main, err error) {
-	nodes := false
-	if err == nil {
-		nodes, err = w.auth.maySee(in.Context(), v, "")
-	}
 	if err != nil {
-		w.failed(out, in, err)
-		return
+		m = page.Failure(err)
 	}
-	page.Frame{User: v.name, Now: w.utc(), Nodes: nodes, Base: baseOf(in)}.Serve(out, m, http.StatusOK)
+	if m.Status() == http.StatusBadGateway && err != nil {
+		w.log.Warn("failed to render a page", "component", "page", "err", err)
+	}
+
+	frame := page.Frame{
+		User:   v.name,
+		Now:    w.utc(),
+		Access: page.SeesDrills,
+		Base:   baseOf(in),
+	}
+	everywhere, _ := w.auth.maySee(in.Context(), v, "") // without an answer, a link is missing
+	if everywhere {
+		frame.Access |= page.SeesNodes
+	}
+	frame.Serve(out, m)
 }
 
 func (w *Server) utc() time.Time {
@@ -173,59 +173,16 @@ func (w *Server) enter(out http.ResponseWriter, in *http.Request) *viewer {
 	return v
 }
 
-var errNoPage = page.ErrNotFound
-
-func (w *Server) failed(out http.ResponseWriter, in *http.Request, err error) {
-	if _, status := page.Failure(err); status == http.StatusBadRequest {
-		out.WriteHeader(status)
-		_ = page.Apart(out, baseOf(in), "Check the address", err.Error())
-		return
-	}
-	if errors.Is(err, query.ErrForbidden) {
-		out.WriteHeader(http.StatusForbidden)
-		_ = page.Apart(out, baseOf(in), "No access to this page", err.Error())
-		return
-	}
-	if errors.Is(err, errNoPage) || errors.Is(err, diagnosis.ErrNoInstance) {
-		out.WriteHeader(http.StatusNotFound)
-		_ = page.Apart(out, baseOf(in), "Not found", err.Error())
-		return
-	}
-	var no noReport
-	if errors.As(err, &no) {
-		out.WriteHeader(http.StatusNotFound)
-		_ = page.Apart(out, baseOf(in), "No report", err.Error())
-		return
-	}
-	w.log.Warn("failed to render a page", "component", "page", "err", err)
-	out.WriteHeader(http.StatusBadGateway)
-	_ = page.Apart(out, baseOf(in), "Temporarily unavailable", err.Error())
-}
-
-func (w *Server) page(ctx context.Context, v *viewer, u *url.URL) (page.Main, error) {
-	m, err := w.find(ctx, v, u)
+// page builds the page at an address for the user of a request.
+func (w *Server) page(ctx context.Context, v *viewer, in *http.Request, address *url.URL) (page.Main, error) {
+	m, err := w.source(v, w.auth.tokenOf(in)).Page(ctx, address, w.utc())
 	if err != nil {
 		return m, err
 	}
-	c, err := kube.ChaosConfig(ctx, w.kube)
-	m.Halted = c.Halt
-	return m, err
-}
 
-func (w *Server) find(ctx context.Context, v *viewer, u *url.URL) (page.Main, error) {
-	parts := strings.Split(strings.Trim(u.Path, "/"), "/")
-	q := u.Query()
-	switch {
-	case u.Path == "/nodes":
-		return w.nodesPage(ctx, v, q.Get("node"), q.Get("after"))
-	case u.Path == "/experiments":
-		return w.experimentsPage(ctx, v)
-	case u.Path == "/reports":
-		return w.reportsPage(ctx, v)
-	case len(parts) == 3 && parts[0] == "experiments":
-		return w.experimentPage(ctx, v, parts[1], parts[2])
-	}
-	return w.source(v).Page(ctx, u, w.utc())
+	config, err := kube.ChaosConfig(ctx, w.reader.Kube)
+	m.Halted = config.Halt
+	return m, err
 }
 
 // live sends a page's main part whenever it has changed, as server-sent events.
@@ -261,6 +218,6 @@ func (w *Server) live(out http.ResponseWriter, in *http.Request) {
 			return page.Main{}, err
 		}
 		defer release()
-		return w.page(ctx, v, of)
+		return w.page(ctx, v, in, of)
 	}}.ServeHTTP(out, in)
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/policy"
+	"github.com/mooring-dev/mooring/controller/queries/responder"
 )
 
 // site is the page of a world. The token "all" is of somebody who may see every namespace,
@@ -97,8 +98,14 @@ func newSite(t *testing.T) *site {
 	}
 	now := func() time.Time { return s.clock }
 	inv := inventory.New(s.kube, s.agents, inventory.AgentLocation{Namespace: "mooring-system", Selector: labels.Everything()})
+	reader := Reader{Kube: s.kube, Agents: s.agents, Inventory: inv, Liveness: policy.NewLiveness(nil, inv, now)}
 	s.web = &Server{
-		kube: s.kube, agents: s.agents, inventory: inv, liveness: policy.NewLiveness(nil, inv, now),
+		reader: reader,
+		Queries: map[v1alpha1.QueryType]responder.Handler{
+			v1alpha1.QueryNodes:    reader.Answer,
+			v1alpha1.QueryDatabase: reader.Answer,
+			v1alpha1.QueryRecords:  reader.diagnosis().HandleRecords,
+		},
 		namespace: "mooring-system", log: slog.New(slog.DiscardHandler), now: now,
 		leader:  func() (string, bool) { return s.leader, s.leader == "" },
 		updates: make(slots, maxUpdates), streams: make(chan struct{}, 1), every: 5 * time.Millisecond,
@@ -165,7 +172,7 @@ func TestPageUsesTheViewersPermissions(t *testing.T) {
 		{"db", "/?host=n1", 200, []string{"Fleet: n1", "pg-1"}, []string{"pg-0"}},
 		{"db", "/?by=data", 200, []string{"orders", "3 instances"}, nil},
 		{"db", "/?by=gateway", 200, []string{"No gateways found"}, []string{"pg-0"}},
-		{"db", "/?namespace=else", 404, []string{"Not found"}, nil},
+		{"db", "/?namespace=else", 404, []string{"does not exist, or you do not have permission", `value="else"`}, nil},
 		{"all", "/nodes", 200, []string{"n0", "n2", "NUMA node 1, CPUs 4-7", "6Gi of 8Gi"}, nil},
 		{"all", "/nodes?node=n1", 200, []string{"n1", "CPU committed: 80 %", "memory committed: 50 %"}, []string{"n2"}},
 		{"all", "/nodes?node=n9", 404, nil, nil},
@@ -301,19 +308,20 @@ func TestOnlyTheLeaderKnowsTheFleet(t *testing.T) {
 	require.NotContains(t, body, "pg-0")
 }
 
-func TestAnExperimentsCourse(t *testing.T) {
-	began := metav1.NewMicroTime(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
-	c := courseOf(&v1alpha1.ChaosExperiment{Status: v1alpha1.ChaosExperimentStatus{
-		Phase: v1alpha1.ExperimentFailed, Deadline: &began,
-		Targets:    []v1alpha1.ChaosTargetStatus{{Pod: "pg-1", StartedAt: &began, EndedAt: &began, State: v1alpha1.ChaosEnded}},
-		Conditions: []metav1.Condition{{Type: v1alpha1.RecoveryVerified, Status: metav1.ConditionFalse, Message: "a qdisc was left"}, {Type: v1alpha1.FaultActive, Status: metav1.ConditionFalse, Message: "over"}},
-	}})
-	var b strings.Builder
-	m := c.Main(began.Time)
-	require.NoError(t, m.Render(&b))
-	require.Contains(t, b.String(), `<td class="says bad">RecoveryVerified: a qdisc was left</td>`)
-	require.Contains(t, b.String(), `<td data-t="Rollback verified">no</td>`)
-	require.NotContains(t, b.String(), "chaos abort", "it is over")
+func TestAFailedRollbackIsTheVerdict(t *testing.T) {
+	s := newSite(t)
+	began := metav1.NewMicroTime(s.clock)
+	s.experiment(func(e *v1alpha1.ChaosExperiment) {
+		e.Status = v1alpha1.ChaosExperimentStatus{
+			Phase: v1alpha1.ExperimentFailed, StartedAt: &began, Deadline: &began,
+			Targets:    []v1alpha1.ChaosTargetStatus{{Pod: "pg-1", StartedAt: &began, EndedAt: &began, State: v1alpha1.ChaosEnded}},
+			Conditions: []metav1.Condition{{Type: v1alpha1.RecoveryVerified, Status: metav1.ConditionFalse, Message: "a qdisc was left"}},
+		}
+	})
+
+	_, body, _ := s.get("db", "/experiments/db/lag")
+	require.Regexp(t, `Verdict: Failed.*A qdisc was left.*Rollback verified.*<td>no</td>.*says bad">RecoveryVerified`, body)
+	require.NotContains(t, body, "chaos abort", "it is over")
 }
 
 func TestWebPagesShowUnreadErrorsAsUnknown(t *testing.T) {
@@ -345,12 +353,39 @@ func TestCompatPages(t *testing.T) {
 }
 
 func TestARecoveredFaultWithoutHitsIsNotShownAsASuccess(t *testing.T) {
-	const message = "the fault had no hits on pg-1: this run is inconclusive"
-	e := &v1alpha1.ChaosExperiment{Status: v1alpha1.ChaosExperimentStatus{
-		Phase:      v1alpha1.ExperimentActive,
-		Conditions: []metav1.Condition{{Type: v1alpha1.EffectObserved, Status: metav1.ConditionFalse, Message: message}},
-	}}
-	require.Equal(t, "Active", shownPhase(e))
-	e.Status.Phase = v1alpha1.ExperimentRecovered
-	require.Equal(t, "Recovered, but "+message, shownPhase(e))
+	s := newSite(t)
+	began := metav1.NewMicroTime(s.clock)
+	s.experiment(func(e *v1alpha1.ChaosExperiment) {
+		e.Status = v1alpha1.ChaosExperimentStatus{
+			Phase: v1alpha1.ExperimentRecovered, StartedAt: &began,
+			Conditions: []metav1.Condition{{Type: v1alpha1.EffectObserved, Status: metav1.ConditionFalse, Message: "the fault had no hits"}},
+		}
+	})
+
+	_, body, _ := s.get("db", "/experiments")
+	require.Regexp(t, `badge unknown">Awaiting the report.*The fault had no hits`, body)
+}
+
+func TestNodesHaveTheirPoolAndThePodsThatAreDown(t *testing.T) {
+	s := newSite(t)
+	s.agents.nodes["n0"].Pool = &agentpb.Pool{NodePool: "core"}
+	s.agents.nodes["n0"].Nodes = s.agents.nodes["n0"].Nodes[:1]
+	s.agents.nodes["n0"].Instances[0].NumaNode = nil
+	s.agents.nodes["n1"].Instances[0].NumaNode = nil
+	s.agents.nodes["n2"].Instances = nil
+
+	for node, want := range map[string]string{
+		"n0": "NodePool core.*NUMA node 0.*db/pg-0",
+		"n1": "no NodePool.*On several NUMA nodes.*db/pg-1",
+		"n2": `Not running.*db/pg-2.*class="bad"`,
+	} {
+		_, body, _ := s.get("all", "/nodes/"+node)
+		require.Regexp(t, want, body)
+		require.Equal(t, node == "n1", strings.Contains(body, "On several"), node)
+	}
+
+	_, body, _ := s.get("all", "/nodes")
+	require.Regexp(t, "nodes/n2.*nodes/n0.*nodes/n1", body, "the node with a problem comes first")
+	status, _, _ := s.get("db", "/nodes/n0")
+	require.Equal(t, http.StatusNotFound, status)
 }

@@ -103,7 +103,7 @@ func (w *Server) access(out http.ResponseWriter, in *http.Request) {
 		return
 	}
 
-	answer, err := w.describeAccess(in, namespaceOf(of))
+	answer, err := w.describeAccess(in, page.NamespaceOf(of))
 	_, ended := errors.AsType[*loginRequired](err)
 	switch {
 	case ended:
@@ -131,13 +131,4 @@ func (w *Server) describeAccess(in *http.Request, namespace string) (string, err
 		return "", err
 	}
 	return fmt.Sprintf("see=%t diagnose=%t", see, diagnose), nil
-}
-
-// namespaceOf returns the namespace of a page at /KIND/NAMESPACE/... or with that parameter, or "" for all.
-func namespaceOf(address *url.URL) string {
-	parts := strings.Split(strings.Trim(address.Path, "/"), "/")
-	if len(parts) > 1 {
-		return parts[1]
-	}
-	return address.Query().Get("namespace")
 }

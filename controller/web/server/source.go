@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/queries/diagnosis"
 	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
@@ -26,11 +28,22 @@ type userSource struct {
 	*Server
 	reader Reader
 	user   *viewer
+	token  string
 }
 
-func (w *Server) source(v *viewer) page.Source {
-	s := userSource{w, Reader{Kube: w.kube, Agents: w.agents, Inventory: w.inventory, Liveness: w.liveness}, v}
-	return page.Source{Fleet: s.fleet, Database: s.database, Period: s.period, Audit: s.audit, Records: s.records}
+func (w *Server) source(v *viewer, token string) page.Source {
+	s := userSource{
+		Server: w,
+		reader: w.reader,
+		user:   v,
+		token:  token,
+	}
+	return page.Source{
+		Fleet:  s.fleet,
+		Period: s.period,
+		Query:  s.query,
+		Drills: s,
+	}
 }
 
 func (s userSource) fleet(ctx context.Context, f *page.Fleet) error {
@@ -38,7 +51,7 @@ func (s userSource) fleet(ctx context.Context, f *page.Fleet) error {
 		yes, err := s.auth.maySee(ctx, s.user, namespace)
 		return !yes && err == nil // the check below reports an error
 	}
-	all, err := s.reader.instances(ctx, "", "")
+	all, err := s.reader.fleet(ctx, "")
 	if err != nil {
 		return err
 	}
@@ -50,14 +63,14 @@ func (s userSource) fleet(ctx context.Context, f *page.Fleet) error {
 		}
 	}
 	if f.Namespace != "" && !slices.ContainsFunc(f.Instances, func(x page.Instance) bool { return x.Namespace == f.Namespace }) {
-		return errNoPage
+		return page.ErrNotFound
 	}
 	everywhere, err := s.auth.maySee(ctx, s.user, "")
 	f.Restricted = !everywhere
 	if everywhere {
-		f.Agents = s.agents.Count()
+		f.Agents = s.reader.Agents.Count()
 		if f.By == page.ByHost {
-			f.Machines, err = s.machines(ctx, f.Host)
+			f.Machines, err = s.reader.machines(ctx, f.Host)
 		}
 	}
 	return err
@@ -65,55 +78,76 @@ func (s userSource) fleet(ctx context.Context, f *page.Fleet) error {
 
 // period requires the permission to run kubectl mooring diagnose for anything but metrics. That is not cached.
 func (s userSource) period(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
-	if yes, err := s.auth.maySee(ctx, s.user, namespace); err != nil || !yes {
-		return nil, cmp.Or(err, errNoPage)
+	if err := s.requireAccess(ctx, namespace); err != nil {
+		return nil, err
 	}
 	switch allowed, err := s.auth.mayDiagnose(ctx, s.user, namespace); {
 	case err != nil:
 		return nil, fmt.Errorf("check the permissions of %s: %w", s.user.name, err)
 	case allowed:
-		return s.reader.period(ctx, namespace, spec)
+		p, err := s.reader.period(ctx, namespace, spec)
+		return p, pageError(err)
 	}
 	found, err := s.reader.instances(ctx, namespace, spec.Pod)
 	if len(found) == 0 || spec.Digest != "" {
-		return nil, cmp.Or(err, errNoPage)
+		return nil, cmp.Or[error](err, page.ErrNotFound)
 	}
 	return &page.Period{
-		Instance: found[0], Restricted: true, Peers: s.inventory.PolicyAddresses(ctx, namespace, found[0].Policy),
+		Instance: found[0], Restricted: true, Peers: s.reader.Inventory.PolicyAddresses(ctx, namespace, found[0].Policy),
 		Reply: query.Reply{Instances: []query.Instance{s.metrics(ctx, &found[0], spec)}},
 	}, nil
 }
 
-// database has statement texts, so it requires the same permission.
-func (s userSource) database(
-	ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec,
-) (*query.Database, error) {
-	if err := s.requireDiagnose(ctx, namespace); err != nil {
+// query requires the same permission as kubectl mooring does, because replies have statement texts and accounts.
+// Nodes have none, and require only access to all namespaces, because any database can run on a node.
+func (s userSource) query(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	handle := s.Queries[spec.Type]
+	if handle == nil || namespace == "" && !spec.Type.CoversFleet() {
+		return nil, page.ErrNotFound
+	}
+
+	var err error
+	switch {
+	case spec.Type == v1alpha1.QueryNodes:
+		err = s.requireAccess(ctx, "")
+	case namespace == "":
+		err = s.requireDiagnoseRole(ctx, s.namespace)
+	default:
+		err = s.requireDiagnose(ctx, namespace)
+	}
+	if err != nil {
 		return nil, err
 	}
-	return s.reader.diagnosis().Database(ctx, namespace, spec)
+
+	spec.AllNamespaces = namespace == ""
+	reply, err := handle(ctx, namespace, spec)
+	return reply, pageError(err)
 }
 
-func (s userSource) records(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Records, error) {
-	if err := s.requireDiagnose(ctx, namespace); err != nil {
-		return nil, err
+// pageError converts the error of a query, as the responder and kubectl mooring do.
+func pageError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, diagnosis.ErrNoInstance):
+		return page.NotFoundError(err.Error())
 	}
-	return s.reader.diagnosis().Records(ctx, namespace, spec)
+	return query.ReplyError(err.Error())
 }
 
 func (s userSource) requireDiagnose(ctx context.Context, namespace string) error {
-	if yes, err := s.auth.maySee(ctx, s.user, namespace); err != nil || !yes {
-		return cmp.Or(err, errNoPage)
+	if err := s.requireAccess(ctx, namespace); err != nil {
+		return err
 	}
-	return s.requireDiagnoseRole(ctx, namespace, "see the statements of this database")
+	return s.requireDiagnoseRole(ctx, namespace)
 }
 
-func (s userSource) requireDiagnoseRole(ctx context.Context, namespace, action string) error {
+func (s userSource) requireDiagnoseRole(ctx context.Context, namespace string) error {
 	switch allowed, err := s.auth.mayDiagnose(ctx, s.user, namespace); {
 	case err != nil:
 		return fmt.Errorf("check the permissions of %s: %w", s.user.name, err)
 	case !allowed:
-		return fmt.Errorf("you may not %s; %w in %s", action, query.ErrForbidden, namespace)
+		return fmt.Errorf("you may not diagnose these databases; %w in %s", query.ErrForbidden, namespace)
 	}
 	return nil
 }
@@ -128,7 +162,7 @@ func (s userSource) metrics(ctx context.Context, x *page.Instance, spec v1alpha1
 		Instance: x.Namespace + "/" + x.Pod, // a bare name could match an instance of another namespace
 		Since:    timestamppb.New(until.Add(-min(length, maxMetricsPeriod))), Until: timestamppb.New(until),
 	}
-	status, err := inventory.Connected(s.agents.Status(x.Node))
+	status, err := inventory.Connected(s.reader.Agents.Status(x.Node))
 	if err != nil {
 		return query.Instance{Error: fleet.Text(err)}
 	}
@@ -139,7 +173,7 @@ func (s userSource) metrics(ctx context.Context, x *page.Instance, spec v1alpha1
 	}
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
-	h, err := s.agents.History(ctx, x.Node, r)
+	h, err := s.reader.Agents.History(ctx, x.Node, r)
 	if err != nil {
 		return query.Instance{Error: fleet.Text(err)}
 	}

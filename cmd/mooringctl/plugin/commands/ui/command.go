@@ -16,11 +16,12 @@ import (
 	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
-const help = `ui serves read-only pages of the fleet, its instances and their statements on 127.0.0.1, until you
+const help = `ui serves read-only pages of the fleet, its statements, nodes and drills on 127.0.0.1, until you
 interrupt it. Open the address that it prints. The address contains a secret that is new for each run.
 
 The command requires the ClusterRole mooring-diagnose in each namespace that you open. To list the fleet
-with -A, it requires that role in Mooring's own namespace.`
+with -A, and to show the nodes, it requires that role in Mooring's own namespace. To show experiments,
+it requires the ClusterRole mooring-view, and for their reports the permission to get ConfigMaps.`
 
 // NewCommand returns the ui command.
 func NewCommand(c *plugin.Client) *cobra.Command {
@@ -45,19 +46,28 @@ func run(ctx context.Context, c *plugin.Client, port uint16) error {
 	if err != nil {
 		return err
 	}
-	if c.AllNamespaces {
-		c.FindSystemNamespace(ctx, session)
-	}
+	c.FindSystemNamespace(ctx, session)
+
 	// A missing permission or an interactive login belongs in the terminal.
-	source := newSource(c, session)
-	if err := source.Fleet(ctx, &page.Fleet{}); err != nil {
+	source := &source{
+		client:  c,
+		session: session,
+	}
+	source.readsConfig = source.may(ctx, "get", "mooringconfigs", "")
+	if err := source.fleet(ctx, &page.Fleet{}); err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		return plugin.Failf("%w: choose another --port", err)
 	}
-	s := site{source: source, secret: rand.Text(), now: c.Now}
+
+	s := site{
+		source: source,
+		access: source.access(ctx),
+		secret: rand.Text(),
+		now:    c.Now,
+	}
 	server := &http.Server{Handler: s.handler(), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute}
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	fmt.Fprintf(c.Out, "Open http://%s/%s/\nPress Ctrl+C to stop.\n", l.Addr(), s.secret)

@@ -18,7 +18,8 @@ const refresh = 10 * time.Second
 // site serves the pages below a secret path. A cookie would not do, because browsers send it to every port of a
 // host, and so to the servers of other local users.
 type site struct {
-	source page.Source
+	source *source
+	access page.Access
 	secret string
 	now    func() time.Time
 }
@@ -47,14 +48,21 @@ func (s site) handler() http.Handler {
 }
 
 func (s site) load(ctx context.Context, u *url.URL) (page.Main, error) {
-	return s.source.Page(ctx, u, s.now())
+	m, err := s.source.pages().Page(ctx, u, s.now())
+	m.Halted = err == nil && s.source.halted(ctx)
+	return m, err
 }
 
 func (s site) show(out http.ResponseWriter, in *http.Request) {
 	m, err := s.load(in.Context(), in.URL)
-	status := http.StatusOK
 	if err != nil {
-		m, status = page.Failure(err)
+		m = page.Failure(err)
 	}
-	page.Frame{Base: "/" + s.secret + "/", Now: s.now()}.Serve(out, m, status)
+
+	frame := page.Frame{
+		Base:   "/" + s.secret + "/",
+		Now:    s.now(),
+		Access: s.access,
+	}
+	frame.Serve(out, m)
 }

@@ -36,7 +36,7 @@ func (shopOnly) Delete(context.Context, client.Object, ...client.DeleteOption) e
 
 func TestOnlyThePrintedAddressHasPages(t *testing.T) {
 	c := plugin.NewClient("kubectl mooring", io.Discard, io.Discard)
-	s := site{source: newSource(c, &plugin.Session{WithWatch: shopOnly{}, Namespace: "shop"}), secret: "KEY", now: time.Now}
+	s := site{source: &source{client: c, session: &plugin.Session{WithWatch: shopOnly{}, Namespace: "shop"}}, secret: "KEY", now: time.Now}
 	for _, x := range []struct {
 		method, address string
 		status          int
@@ -51,8 +51,9 @@ func TestOnlyThePrintedAddressHasPages(t *testing.T) {
 		{"GET", "example.com:81/KEY/", http.StatusForbidden, "Open the address"},
 		{"POST", "127.0.0.1:81/KEY/", http.StatusMethodNotAllowed, "Not Allowed"},
 		{"GET", "127.0.0.1:81/KEY/?namespace=payroll", http.StatusForbidden, "mooring-diagnose with a RoleBinding in payroll"},
-		{"GET", "127.0.0.1:81/KEY/instances/payroll/db-0", http.StatusForbidden, "No access to this namespace"},
-		{"GET", "127.0.0.1:81/KEY/nodes", http.StatusNotFound, "Not found"},
+		{"GET", "127.0.0.1:81/KEY/instances/payroll/db-0", http.StatusForbidden, "No access to this page"},
+		{"GET", "127.0.0.1:81/KEY/nodes", http.StatusForbidden, "mooring-diagnose with a RoleBinding"},
+		{"GET", "127.0.0.1:81/KEY/elsewhere", http.StatusNotFound, "Not found"},
 	} {
 		reply := httptest.NewRecorder()
 		s.handler().ServeHTTP(reply, httptest.NewRequest(x.method, "http://"+x.address, nil))

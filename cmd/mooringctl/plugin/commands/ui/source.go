@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"sync"
 	"time"
 
@@ -13,18 +14,33 @@ import (
 	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
-// source gets the data of the pages with DiagnosticQueries.
+// source gets the data of the pages with the user's credentials: drills from their objects, and the rest with DiagnosticQueries.
 type source struct {
 	client  *plugin.Client
 	session *plugin.Session
+	// readsConfig is true if the user may read the MooringConfig.
+	readsConfig bool
 	// replies has the json.RawMessage of each recent query, so that a page, its first update and the keys
 	// typed into its search share one.
 	replies sync.Map
 }
 
-func newSource(c *plugin.Client, session *plugin.Session) page.Source {
-	s := &source{client: c, session: session}
-	return page.Source{Fleet: s.fleet, Database: s.database, Period: s.period, Audit: s.audit, Records: s.records, Namespace: session.Namespace}
+func (s *source) pages() page.Source {
+	return page.Source{
+		Fleet:     s.fleet,
+		Period:    s.period,
+		Query:     s.query,
+		Drills:    s,
+		Namespace: s.defaultNamespace(),
+	}
+}
+
+// defaultNamespace is empty for all.
+func (s *source) defaultNamespace() string {
+	if s.client.AllNamespaces {
+		return ""
+	}
+	return s.session.Namespace
 }
 
 func (s *source) fleet(ctx context.Context, f *page.Fleet) error {
@@ -36,30 +52,35 @@ func (s *source) fleet(ctx context.Context, f *page.Fleet) error {
 	return s.send(ctx, f.Namespace, spec, &f.Instances)
 }
 
-func (s *source) database(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Database, error) {
-	d := &query.Database{}
-	return d, s.send(ctx, namespace, spec, d)
-}
-
 func (s *source) period(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
 	p := &page.Period{}
 	return p, s.send(ctx, namespace, spec, p)
 }
 
-func (s *source) records(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Records, error) {
-	r := &query.Records{}
-	return r, s.send(ctx, namespace, spec, r)
+func (s *source) query(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	spec.AllNamespaces = namespace == ""
+	var reply json.RawMessage
+	err := s.send(ctx, cmp.Or(namespace, s.client.SystemNamespace), spec, &reply)
+	return reply, err
 }
 
 func (s *source) send(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
 	encoded, _ := json.Marshal(spec) // Do reports the error
 	key := namespace + string(encoded)
+	if spec.Refresh {
+		defer s.replies.Clear() // what the servers have just answered replaces them
+	}
+
 	cached, ok := s.replies.Load(key)
 	if !ok {
 		ctx, cancel := s.client.WithTimeout(ctx)
 		defer cancel()
 		var fresh json.RawMessage
-		if err := query.Do(ctx, s.session, namespace, spec, &fresh); err != nil {
+		err := query.Do(ctx, s.session, namespace, spec, &fresh)
+		if _, rejected := errors.AsType[query.ReplyError](err); rejected {
+			return err
+		}
+		if err != nil {
 			return s.client.APIError("query namespace "+namespace, err)
 		}
 		cached = fresh

@@ -1,0 +1,36 @@
+package page
+
+import (
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+)
+
+// databaseLinks are the buttons in the header of a database's page.
+func (p databasePage) databaseLinks() g.Node {
+	if p.export {
+		return nil
+	}
+	return g.Group{
+		button(inspectionAddress(p.namespace, p.Name, ""), "Inspection"),
+
+		p.exportLink("Export"),
+	}
+}
+
+// instanceLinks are the buttons in the header of an instance's page.
+func (p *instancePage) instanceLinks() g.Node {
+	if p.export {
+		return nil
+	}
+
+	database := p.instance().Database
+	return g.Group{
+		g.If(p.digest != "" && database != "", button(p.ofDatabase(database).url(), "Compare all shards")),
+
+		p.exportLink("Export"),
+	}
+}
+
+func button(address, label string, attributes ...g.Node) g.Node {
+	return h.A(h.Class("button"), h.Href(address), g.Group(attributes), g.Text(label))
+}
