@@ -46,7 +46,7 @@ func TestInspect(t *testing.T) {
 	require.True(t, last.Spec.AllNamespaces && last.Namespace == "mooring-system")
 
 	page := run("inspect -o html", 0)
-	require.Regexp(t, `(?s)^<!doctype html>.*shop/cache-0.*failed, weight 5.*&lt;script&gt;.*set them.*</html>$`, page)
+	require.Regexp(t, `(?s)^<!doctype html>.*shop/cache-0.*1 failed.*&lt;script&gt;.*set them.*weight 5.*</html>$`, page)
 	require.NotRegexp(t, `<script|<link|src=`, page)
 
 	run("inspect --fail-below 101", 2)
