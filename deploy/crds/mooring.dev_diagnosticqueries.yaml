@@ -66,6 +66,66 @@ spec:
                   Defaults to that of the previous inspection.
                 format: date-time
                 type: string
+              compare:
+                description: compare has the periods of a query of type Compare.
+                properties:
+                  after:
+                    description: after is the later period, instead of a change.
+                    properties:
+                      from:
+                        description: from is its start.
+                        format: date-time
+                        type: string
+                      to:
+                        description: to is its end.
+                        format: date-time
+                        type: string
+                    required:
+                    - from
+                    - to
+                    type: object
+                  before:
+                    description: before is the earlier period, instead of a change.
+                    properties:
+                      from:
+                        description: from is its start.
+                        format: date-time
+                        type: string
+                      to:
+                        description: to is its end.
+                        format: date-time
+                        type: string
+                    required:
+                    - from
+                    - to
+                    type: object
+                  change:
+                    description: change is when the change started. With kind, it
+                      is the time of a recorded change.
+                    format: date-time
+                    type: string
+                  guards:
+                    description: guards are additional limits for the later period,
+                      such as max-p99=150%. Their baseline is the earlier one.
+                    items:
+                      maxLength: 128
+                      type: string
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  kind:
+                    description: kind selects the last recorded change of that kind,
+                      such as failover, or of any kind if it is "last".
+                    maxLength: 32
+                    type: string
+                  settleSeconds:
+                    description: settleSeconds is the time from the change to the
+                      later period. By default, that follows the change's last restart.
+                    format: int32
+                    maximum: 1209600
+                    minimum: 0
+                    type: integer
+                type: object
               database:
                 description: database restricts the query to the shards and gateways
                   of one database.
@@ -271,6 +331,7 @@ spec:
                 - Fit
                 - Loss
                 - Nodes
+                - Compare
                 type: string
               windowSeconds:
                 description: windowSeconds is the length of that window. Defaults

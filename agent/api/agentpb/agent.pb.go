@@ -11002,7 +11002,9 @@ type DiagnoseRequest struct {
 	// all_digests requests as many digests as detail does, so that they can be summed over shards.
 	AllDigests bool `protobuf:"varint,122,opt,name=all_digests,json=allDigests,proto3" json:"all_digests,omitempty"`
 	// load_only omits the findings, which are the most expensive part of the reply.
-	LoadOnly      bool `protobuf:"varint,123,opt,name=load_only,json=loadOnly,proto3" json:"load_only,omitempty"`
+	LoadOnly bool `protobuf:"varint,123,opt,name=load_only,json=loadOnly,proto3" json:"load_only,omitempty"`
+	// timeline requests DiagnoseReply.timeline instead of a diagnosis.
+	Timeline      *TimelineRequest `protobuf:"bytes,180,opt,name=timeline,proto3" json:"timeline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11128,6 +11130,406 @@ func (x *DiagnoseRequest) GetLoadOnly() bool {
 	return false
 }
 
+func (x *DiagnoseRequest) GetTimeline() *TimelineRequest {
+	if x != nil {
+		return x.Timeline
+	}
+	return nil
+}
+
+// TimelineRequest selects the steps of a period that is compared with another.
+type TimelineRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// parts is the number of steps to which the period is reduced. Steps stay apart at its edges, at a restart and
+	// at a change of the role.
+	Parts uint32 `protobuf:"varint,1,opt,name=parts,proto3" json:"parts,omitempty"`
+	// statements requests the statements and clients of each step.
+	Statements    bool `protobuf:"varint,2,opt,name=statements,proto3" json:"statements,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimelineRequest) Reset() {
+	*x = TimelineRequest{}
+	mi := &file_agent_proto_msgTypes[116]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimelineRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimelineRequest) ProtoMessage() {}
+
+func (x *TimelineRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[116]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimelineRequest.ProtoReflect.Descriptor instead.
+func (*TimelineRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{116}
+}
+
+func (x *TimelineRequest) GetParts() uint32 {
+	if x != nil {
+		return x.Parts
+	}
+	return 0
+}
+
+func (x *TimelineRequest) GetStatements() bool {
+	if x != nil {
+		return x.Statements
+	}
+	return false
+}
+
+// Timeline is what an instance did in a period. Each step has its detail.
+type Timeline struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Engine string                 `protobuf:"bytes,1,opt,name=engine,proto3" json:"engine,omitempty"`
+	Steps  []*HistoryStep         `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
+	// statements has no counts. The steps refer to it by index.
+	Statements []*CountedDigest  `protobuf:"bytes,3,rep,name=statements,proto3" json:"statements,omitempty"`
+	Changes    []*RecordedChange `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"`
+	// incomplete is true if a part of the stored history cannot be read.
+	Incomplete    bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Timeline) Reset() {
+	*x = Timeline{}
+	mi := &file_agent_proto_msgTypes[117]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Timeline) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Timeline) ProtoMessage() {}
+
+func (x *Timeline) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[117]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Timeline.ProtoReflect.Descriptor instead.
+func (*Timeline) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{117}
+}
+
+func (x *Timeline) GetEngine() string {
+	if x != nil {
+		return x.Engine
+	}
+	return ""
+}
+
+func (x *Timeline) GetSteps() []*HistoryStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *Timeline) GetStatements() []*CountedDigest {
+	if x != nil {
+		return x.Statements
+	}
+	return nil
+}
+
+func (x *Timeline) GetChanges() []*RecordedChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *Timeline) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
+// StepDetail is the part of a step that only a comparison needs.
+type StepDetail struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// role is "primary" unless the server, its labels or its files show a replica. It is empty while a probe fails.
+	Role string `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	// copy_fault says why the server could not have taken over, or is empty.
+	CopyFault  string      `protobuf:"bytes,2,opt,name=copy_fault,json=copyFault,proto3" json:"copy_fault,omitempty"`
+	Total      *StepCost   `protobuf:"bytes,3,opt,name=total,proto3" json:"total,omitempty"`
+	Statements []*StepCost `protobuf:"bytes,4,rep,name=statements,proto3" json:"statements,omitempty"`
+	// reported_errors is the server's own count. It is set only if replies were not read.
+	ReportedErrors *uint64 `protobuf:"varint,5,opt,name=reported_errors,json=reportedErrors,proto3,oneof" json:"reported_errors,omitempty"`
+	// failed_connections includes the failed logins.
+	FailedConnections uint64 `protobuf:"varint,6,opt,name=failed_connections,json=failedConnections,proto3" json:"failed_connections,omitempty"`
+	// clients has the addresses that were connected, and "other" if it omits some.
+	Clients          []string `protobuf:"bytes,7,rep,name=clients,proto3" json:"clients,omitempty"`
+	MemoryLimitBytes int64    `protobuf:"varint,8,opt,name=memory_limit_bytes,json=memoryLimitBytes,proto3" json:"memory_limit_bytes,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *StepDetail) Reset() {
+	*x = StepDetail{}
+	mi := &file_agent_proto_msgTypes[118]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepDetail) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepDetail) ProtoMessage() {}
+
+func (x *StepDetail) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[118]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepDetail.ProtoReflect.Descriptor instead.
+func (*StepDetail) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{118}
+}
+
+func (x *StepDetail) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *StepDetail) GetCopyFault() string {
+	if x != nil {
+		return x.CopyFault
+	}
+	return ""
+}
+
+func (x *StepDetail) GetTotal() *StepCost {
+	if x != nil {
+		return x.Total
+	}
+	return nil
+}
+
+func (x *StepDetail) GetStatements() []*StepCost {
+	if x != nil {
+		return x.Statements
+	}
+	return nil
+}
+
+func (x *StepDetail) GetReportedErrors() uint64 {
+	if x != nil && x.ReportedErrors != nil {
+		return *x.ReportedErrors
+	}
+	return 0
+}
+
+func (x *StepDetail) GetFailedConnections() uint64 {
+	if x != nil {
+		return x.FailedConnections
+	}
+	return 0
+}
+
+func (x *StepDetail) GetClients() []string {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *StepDetail) GetMemoryLimitBytes() int64 {
+	if x != nil {
+		return x.MemoryLimitBytes
+	}
+	return 0
+}
+
+// StepCost has the calls of one statement, or of all, and their seconds by cause. The seconds include running calls.
+type StepCost struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Statement uint32                 `protobuf:"varint,1,opt,name=statement,proto3" json:"statement,omitempty"`
+	Calls     uint64                 `protobuf:"varint,2,opt,name=calls,proto3" json:"calls,omitempty"`
+	Timed     uint64                 `protobuf:"varint,3,opt,name=timed,proto3" json:"timed,omitempty"`
+	// errors includes the calls that their clients abandoned.
+	Errors       uint64  `protobuf:"varint,4,opt,name=errors,proto3" json:"errors,omitempty"`
+	Rows         uint64  `protobuf:"varint,5,opt,name=rows,proto3" json:"rows,omitempty"`
+	Cpu          float32 `protobuf:"fixed32,6,opt,name=cpu,proto3" json:"cpu,omitempty"`
+	Disk         float32 `protobuf:"fixed32,7,opt,name=disk,proto3" json:"disk,omitempty"`
+	Asleep       float32 `protobuf:"fixed32,8,opt,name=asleep,proto3" json:"asleep,omitempty"`
+	Queued       float32 `protobuf:"fixed32,9,opt,name=queued,proto3" json:"queued,omitempty"`
+	Unattributed float32 `protobuf:"fixed32,10,opt,name=unattributed,proto3" json:"unattributed,omitempty"`
+	// throttled is the wait for a CPU that the instance's own limit explains, and contended is the rest of that wait.
+	Throttled float32 `protobuf:"fixed32,11,opt,name=throttled,proto3" json:"throttled,omitempty"`
+	Contended float32 `protobuf:"fixed32,12,opt,name=contended,proto3" json:"contended,omitempty"`
+	Client    float32 `protobuf:"fixed32,13,opt,name=client,proto3" json:"client,omitempty"`
+	// earlier_mean is the mean of all calls before the step, or 0 if it is unknown.
+	EarlierMean   float32 `protobuf:"fixed32,14,opt,name=earlier_mean,json=earlierMean,proto3" json:"earlier_mean,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepCost) Reset() {
+	*x = StepCost{}
+	mi := &file_agent_proto_msgTypes[119]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepCost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepCost) ProtoMessage() {}
+
+func (x *StepCost) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[119]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepCost.ProtoReflect.Descriptor instead.
+func (*StepCost) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{119}
+}
+
+func (x *StepCost) GetStatement() uint32 {
+	if x != nil {
+		return x.Statement
+	}
+	return 0
+}
+
+func (x *StepCost) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *StepCost) GetTimed() uint64 {
+	if x != nil {
+		return x.Timed
+	}
+	return 0
+}
+
+func (x *StepCost) GetErrors() uint64 {
+	if x != nil {
+		return x.Errors
+	}
+	return 0
+}
+
+func (x *StepCost) GetRows() uint64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *StepCost) GetCpu() float32 {
+	if x != nil {
+		return x.Cpu
+	}
+	return 0
+}
+
+func (x *StepCost) GetDisk() float32 {
+	if x != nil {
+		return x.Disk
+	}
+	return 0
+}
+
+func (x *StepCost) GetAsleep() float32 {
+	if x != nil {
+		return x.Asleep
+	}
+	return 0
+}
+
+func (x *StepCost) GetQueued() float32 {
+	if x != nil {
+		return x.Queued
+	}
+	return 0
+}
+
+func (x *StepCost) GetUnattributed() float32 {
+	if x != nil {
+		return x.Unattributed
+	}
+	return 0
+}
+
+func (x *StepCost) GetThrottled() float32 {
+	if x != nil {
+		return x.Throttled
+	}
+	return 0
+}
+
+func (x *StepCost) GetContended() float32 {
+	if x != nil {
+		return x.Contended
+	}
+	return 0
+}
+
+func (x *StepCost) GetClient() float32 {
+	if x != nil {
+		return x.Client
+	}
+	return 0
+}
+
+func (x *StepCost) GetEarlierMean() float32 {
+	if x != nil {
+		return x.EarlierMean
+	}
+	return 0
+}
+
 type DiagnoseReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Explain *ExplainReply          `protobuf:"bytes,1,opt,name=explain,proto3" json:"explain,omitempty"`
@@ -11148,13 +11550,14 @@ type DiagnoseReply struct {
 	Ended *EndedConnections `protobuf:"bytes,130,opt,name=ended,proto3" json:"ended,omitempty"`
 	// error_log counts the lines of the server's log in the window. The codes are their classes.
 	ErrorLog      []*ErrorCount `protobuf:"bytes,170,rep,name=error_log,json=errorLog,proto3" json:"error_log,omitempty"`
+	Timeline      *Timeline     `protobuf:"bytes,180,opt,name=timeline,proto3" json:"timeline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DiagnoseReply) Reset() {
 	*x = DiagnoseReply{}
-	mi := &file_agent_proto_msgTypes[116]
+	mi := &file_agent_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11166,7 +11569,7 @@ func (x *DiagnoseReply) String() string {
 func (*DiagnoseReply) ProtoMessage() {}
 
 func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[116]
+	mi := &file_agent_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11179,7 +11582,7 @@ func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseReply.ProtoReflect.Descriptor instead.
 func (*DiagnoseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{116}
+	return file_agent_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *DiagnoseReply) GetExplain() *ExplainReply {
@@ -11259,6 +11662,13 @@ func (x *DiagnoseReply) GetErrorLog() []*ErrorCount {
 	return nil
 }
 
+func (x *DiagnoseReply) GetTimeline() *Timeline {
+	if x != nil {
+		return x.Timeline
+	}
+	return nil
+}
+
 // TransactionLoad describes the transactions of a window that ran the same sequence of digests.
 type TransactionLoad struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -11276,7 +11686,7 @@ type TransactionLoad struct {
 
 func (x *TransactionLoad) Reset() {
 	*x = TransactionLoad{}
-	mi := &file_agent_proto_msgTypes[117]
+	mi := &file_agent_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11288,7 +11698,7 @@ func (x *TransactionLoad) String() string {
 func (*TransactionLoad) ProtoMessage() {}
 
 func (x *TransactionLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[117]
+	mi := &file_agent_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11301,7 +11711,7 @@ func (x *TransactionLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionLoad.ProtoReflect.Descriptor instead.
 func (*TransactionLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{117}
+	return file_agent_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *TransactionLoad) GetStatements() []string {
@@ -11361,7 +11771,7 @@ type Incidents struct {
 
 func (x *Incidents) Reset() {
 	*x = Incidents{}
-	mi := &file_agent_proto_msgTypes[118]
+	mi := &file_agent_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11373,7 +11783,7 @@ func (x *Incidents) String() string {
 func (*Incidents) ProtoMessage() {}
 
 func (x *Incidents) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[118]
+	mi := &file_agent_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11386,7 +11796,7 @@ func (x *Incidents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incidents.ProtoReflect.Descriptor instead.
 func (*Incidents) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{118}
+	return file_agent_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Incidents) GetItems() []*Incident {
@@ -11420,7 +11830,7 @@ type Incident struct {
 
 func (x *Incident) Reset() {
 	*x = Incident{}
-	mi := &file_agent_proto_msgTypes[119]
+	mi := &file_agent_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11432,7 +11842,7 @@ func (x *Incident) String() string {
 func (*Incident) ProtoMessage() {}
 
 func (x *Incident) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[119]
+	mi := &file_agent_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11445,7 +11855,7 @@ func (x *Incident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incident.ProtoReflect.Descriptor instead.
 func (*Incident) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{119}
+	return file_agent_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Incident) GetFinding() *Finding {
@@ -11475,7 +11885,7 @@ type RecordedChange struct {
 
 func (x *RecordedChange) Reset() {
 	*x = RecordedChange{}
-	mi := &file_agent_proto_msgTypes[120]
+	mi := &file_agent_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11487,7 +11897,7 @@ func (x *RecordedChange) String() string {
 func (*RecordedChange) ProtoMessage() {}
 
 func (x *RecordedChange) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[120]
+	mi := &file_agent_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11500,7 +11910,7 @@ func (x *RecordedChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedChange.ProtoReflect.Descriptor instead.
 func (*RecordedChange) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{120}
+	return file_agent_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *RecordedChange) GetTime() *timestamppb.Timestamp {
@@ -11542,7 +11952,7 @@ type FormerInstance struct {
 
 func (x *FormerInstance) Reset() {
 	*x = FormerInstance{}
-	mi := &file_agent_proto_msgTypes[121]
+	mi := &file_agent_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11554,7 +11964,7 @@ func (x *FormerInstance) String() string {
 func (*FormerInstance) ProtoMessage() {}
 
 func (x *FormerInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[121]
+	mi := &file_agent_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11567,7 +11977,7 @@ func (x *FormerInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerInstance.ProtoReflect.Descriptor instead.
 func (*FormerInstance) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{121}
+	return file_agent_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *FormerInstance) GetId() string {
@@ -11637,7 +12047,7 @@ type DigestLoad struct {
 
 func (x *DigestLoad) Reset() {
 	*x = DigestLoad{}
-	mi := &file_agent_proto_msgTypes[122]
+	mi := &file_agent_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11649,7 +12059,7 @@ func (x *DigestLoad) String() string {
 func (*DigestLoad) ProtoMessage() {}
 
 func (x *DigestLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[122]
+	mi := &file_agent_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11662,7 +12072,7 @@ func (x *DigestLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestLoad.ProtoReflect.Descriptor instead.
 func (*DigestLoad) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{122}
+	return file_agent_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DigestLoad) GetId() string {
@@ -11745,7 +12155,7 @@ type ProfileRequest struct {
 
 func (x *ProfileRequest) Reset() {
 	*x = ProfileRequest{}
-	mi := &file_agent_proto_msgTypes[123]
+	mi := &file_agent_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11757,7 +12167,7 @@ func (x *ProfileRequest) String() string {
 func (*ProfileRequest) ProtoMessage() {}
 
 func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[123]
+	mi := &file_agent_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11770,7 +12180,7 @@ func (x *ProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileRequest.ProtoReflect.Descriptor instead.
 func (*ProfileRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{123}
+	return file_agent_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ProfileRequest) GetInstance() string {
@@ -11796,7 +12206,7 @@ type ProfileReply struct {
 
 func (x *ProfileReply) Reset() {
 	*x = ProfileReply{}
-	mi := &file_agent_proto_msgTypes[124]
+	mi := &file_agent_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11808,7 +12218,7 @@ func (x *ProfileReply) String() string {
 func (*ProfileReply) ProtoMessage() {}
 
 func (x *ProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[124]
+	mi := &file_agent_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11821,7 +12231,7 @@ func (x *ProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileReply.ProtoReflect.Descriptor instead.
 func (*ProfileReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{124}
+	return file_agent_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ProfileReply) GetInstance() string {
@@ -11888,7 +12298,7 @@ type ProfiledResource struct {
 
 func (x *ProfiledResource) Reset() {
 	*x = ProfiledResource{}
-	mi := &file_agent_proto_msgTypes[125]
+	mi := &file_agent_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11900,7 +12310,7 @@ func (x *ProfiledResource) String() string {
 func (*ProfiledResource) ProtoMessage() {}
 
 func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[125]
+	mi := &file_agent_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11913,7 +12323,7 @@ func (x *ProfiledResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledResource.ProtoReflect.Descriptor instead.
 func (*ProfiledResource) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{125}
+	return file_agent_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ProfiledResource) GetName() string {
@@ -11952,7 +12362,7 @@ type ProfiledHour struct {
 
 func (x *ProfiledHour) Reset() {
 	*x = ProfiledHour{}
-	mi := &file_agent_proto_msgTypes[126]
+	mi := &file_agent_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11964,7 +12374,7 @@ func (x *ProfiledHour) String() string {
 func (*ProfiledHour) ProtoMessage() {}
 
 func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[126]
+	mi := &file_agent_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11977,7 +12387,7 @@ func (x *ProfiledHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfiledHour.ProtoReflect.Descriptor instead.
 func (*ProfiledHour) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{126}
+	return file_agent_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ProfiledHour) GetKnown() bool {
@@ -12023,7 +12433,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_agent_proto_msgTypes[127]
+	mi := &file_agent_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12035,7 +12445,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[127]
+	mi := &file_agent_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12048,7 +12458,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{127}
+	return file_agent_proto_rawDescGZIP(), []int{131}
 }
 
 // PlanReply lists moves to perform in order, one at a time. Request a new plan after each move.
@@ -12061,7 +12471,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_agent_proto_msgTypes[128]
+	mi := &file_agent_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12073,7 +12483,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[128]
+	mi := &file_agent_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12086,7 +12496,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{128}
+	return file_agent_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *PlanReply) GetMoves() []*PlannedMove {
@@ -12121,7 +12531,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_agent_proto_msgTypes[129]
+	mi := &file_agent_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12133,7 +12543,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[129]
+	mi := &file_agent_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12146,7 +12556,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{129}
+	return file_agent_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *PlannedMove) GetInstance() string {
@@ -12231,7 +12641,7 @@ type AdviseRequest struct {
 
 func (x *AdviseRequest) Reset() {
 	*x = AdviseRequest{}
-	mi := &file_agent_proto_msgTypes[130]
+	mi := &file_agent_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12243,7 +12653,7 @@ func (x *AdviseRequest) String() string {
 func (*AdviseRequest) ProtoMessage() {}
 
 func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[130]
+	mi := &file_agent_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12256,7 +12666,7 @@ func (x *AdviseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseRequest.ProtoReflect.Descriptor instead.
 func (*AdviseRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{130}
+	return file_agent_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *AdviseRequest) GetInstance() string {
@@ -12288,7 +12698,7 @@ type AdviseReply struct {
 
 func (x *AdviseReply) Reset() {
 	*x = AdviseReply{}
-	mi := &file_agent_proto_msgTypes[131]
+	mi := &file_agent_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12300,7 +12710,7 @@ func (x *AdviseReply) String() string {
 func (*AdviseReply) ProtoMessage() {}
 
 func (x *AdviseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[131]
+	mi := &file_agent_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12313,7 +12723,7 @@ func (x *AdviseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdviseReply.ProtoReflect.Descriptor instead.
 func (*AdviseReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{131}
+	return file_agent_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *AdviseReply) GetNodeName() string {
@@ -12365,7 +12775,7 @@ type NeedTogether struct {
 
 func (x *NeedTogether) Reset() {
 	*x = NeedTogether{}
-	mi := &file_agent_proto_msgTypes[132]
+	mi := &file_agent_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12377,7 +12787,7 @@ func (x *NeedTogether) String() string {
 func (*NeedTogether) ProtoMessage() {}
 
 func (x *NeedTogether) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[132]
+	mi := &file_agent_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12390,7 +12800,7 @@ func (x *NeedTogether) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NeedTogether.ProtoReflect.Descriptor instead.
 func (*NeedTogether) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{132}
+	return file_agent_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *NeedTogether) GetInstances() int32 {
@@ -12431,7 +12841,7 @@ type YoungProfile struct {
 
 func (x *YoungProfile) Reset() {
 	*x = YoungProfile{}
-	mi := &file_agent_proto_msgTypes[133]
+	mi := &file_agent_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12443,7 +12853,7 @@ func (x *YoungProfile) String() string {
 func (*YoungProfile) ProtoMessage() {}
 
 func (x *YoungProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[133]
+	mi := &file_agent_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12456,7 +12866,7 @@ func (x *YoungProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use YoungProfile.ProtoReflect.Descriptor instead.
 func (*YoungProfile) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{133}
+	return file_agent_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *YoungProfile) GetInstance() string {
@@ -12493,7 +12903,7 @@ type Advice struct {
 
 func (x *Advice) Reset() {
 	*x = Advice{}
-	mi := &file_agent_proto_msgTypes[134]
+	mi := &file_agent_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12505,7 +12915,7 @@ func (x *Advice) String() string {
 func (*Advice) ProtoMessage() {}
 
 func (x *Advice) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[134]
+	mi := &file_agent_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12518,7 +12928,7 @@ func (x *Advice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Advice.ProtoReflect.Descriptor instead.
 func (*Advice) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{134}
+	return file_agent_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Advice) GetInstance() string {
@@ -12591,7 +13001,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_agent_proto_msgTypes[135]
+	mi := &file_agent_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12603,7 +13013,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[135]
+	mi := &file_agent_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12616,7 +13026,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{135}
+	return file_agent_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ReachRequest) GetAddress() string {
@@ -12654,7 +13064,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_agent_proto_msgTypes[136]
+	mi := &file_agent_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12666,7 +13076,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[136]
+	mi := &file_agent_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12679,7 +13089,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{136}
+	return file_agent_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ReachReply) GetReached() bool {
@@ -12728,7 +13138,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_agent_proto_msgTypes[137]
+	mi := &file_agent_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12740,7 +13150,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[137]
+	mi := &file_agent_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12753,7 +13163,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{137}
+	return file_agent_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *HistoryRequest) GetInstance() string {
@@ -12835,7 +13245,7 @@ type Workload struct {
 
 func (x *Workload) Reset() {
 	*x = Workload{}
-	mi := &file_agent_proto_msgTypes[138]
+	mi := &file_agent_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12847,7 +13257,7 @@ func (x *Workload) String() string {
 func (*Workload) ProtoMessage() {}
 
 func (x *Workload) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[138]
+	mi := &file_agent_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12860,7 +13270,7 @@ func (x *Workload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Workload.ProtoReflect.Descriptor instead.
 func (*Workload) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{138}
+	return file_agent_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Workload) GetLength() *durationpb.Duration {
@@ -12932,7 +13342,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_agent_proto_msgTypes[139]
+	mi := &file_agent_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12944,7 +13354,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[139]
+	mi := &file_agent_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12957,7 +13367,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{139}
+	return file_agent_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Backend) GetAddress() string {
@@ -13002,7 +13412,7 @@ type Layers struct {
 
 func (x *Layers) Reset() {
 	*x = Layers{}
-	mi := &file_agent_proto_msgTypes[140]
+	mi := &file_agent_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13014,7 +13424,7 @@ func (x *Layers) String() string {
 func (*Layers) ProtoMessage() {}
 
 func (x *Layers) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[140]
+	mi := &file_agent_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13027,7 +13437,7 @@ func (x *Layers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Layers.ProtoReflect.Descriptor instead.
 func (*Layers) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{140}
+	return file_agent_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Layers) GetGateways() []*LayerMember {
@@ -13105,7 +13515,7 @@ type LayerStatement struct {
 
 func (x *LayerStatement) Reset() {
 	*x = LayerStatement{}
-	mi := &file_agent_proto_msgTypes[141]
+	mi := &file_agent_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13117,7 +13527,7 @@ func (x *LayerStatement) String() string {
 func (*LayerStatement) ProtoMessage() {}
 
 func (x *LayerStatement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[141]
+	mi := &file_agent_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13130,7 +13540,7 @@ func (x *LayerStatement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerStatement.ProtoReflect.Descriptor instead.
 func (*LayerStatement) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{141}
+	return file_agent_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *LayerStatement) GetDigest() string {
@@ -13198,7 +13608,7 @@ type LayerMember struct {
 
 func (x *LayerMember) Reset() {
 	*x = LayerMember{}
-	mi := &file_agent_proto_msgTypes[142]
+	mi := &file_agent_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13210,7 +13620,7 @@ func (x *LayerMember) String() string {
 func (*LayerMember) ProtoMessage() {}
 
 func (x *LayerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[142]
+	mi := &file_agent_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13223,7 +13633,7 @@ func (x *LayerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerMember.ProtoReflect.Descriptor instead.
 func (*LayerMember) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{142}
+	return file_agent_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *LayerMember) GetName() string {
@@ -13290,7 +13700,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_agent_proto_msgTypes[143]
+	mi := &file_agent_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13302,7 +13712,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[143]
+	mi := &file_agent_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13315,7 +13725,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{143}
+	return file_agent_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *HistoryReply) GetInstance() string {
@@ -13406,7 +13816,7 @@ type Persistence struct {
 
 func (x *Persistence) Reset() {
 	*x = Persistence{}
-	mi := &file_agent_proto_msgTypes[144]
+	mi := &file_agent_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13418,7 +13828,7 @@ func (x *Persistence) String() string {
 func (*Persistence) ProtoMessage() {}
 
 func (x *Persistence) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[144]
+	mi := &file_agent_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13431,7 +13841,7 @@ func (x *Persistence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Persistence.ProtoReflect.Descriptor instead.
 func (*Persistence) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{144}
+	return file_agent_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Persistence) GetDoubt() string {
@@ -13458,7 +13868,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[145]
+	mi := &file_agent_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13470,7 +13880,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[145]
+	mi := &file_agent_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13483,7 +13893,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{145}
+	return file_agent_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -13550,13 +13960,15 @@ type HistoryStep struct {
 	// These require DiagnoseRequest.detail. mean is absent if no call was timed.
 	Mean               *durationpb.Duration `protobuf:"bytes,120,opt,name=mean,proto3" json:"mean,omitempty"`
 	CpuLimitMillicores int64                `protobuf:"varint,121,opt,name=cpu_limit_millicores,json=cpuLimitMillicores,proto3" json:"cpu_limit_millicores,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// detail is set only in a Timeline.
+	Detail        *StepDetail `protobuf:"bytes,180,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[146]
+	mi := &file_agent_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13568,7 +13980,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[146]
+	mi := &file_agent_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13581,7 +13993,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{146}
+	return file_agent_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -13745,6 +14157,13 @@ func (x *HistoryStep) GetCpuLimitMillicores() int64 {
 	return 0
 }
 
+func (x *HistoryStep) GetDetail() *StepDetail {
+	if x != nil {
+		return x.Detail
+	}
+	return nil
+}
+
 // PeerTraffic describes the network between an instance and its peers during a step.
 type PeerTraffic struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -13761,7 +14180,7 @@ type PeerTraffic struct {
 
 func (x *PeerTraffic) Reset() {
 	*x = PeerTraffic{}
-	mi := &file_agent_proto_msgTypes[147]
+	mi := &file_agent_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13773,7 +14192,7 @@ func (x *PeerTraffic) String() string {
 func (*PeerTraffic) ProtoMessage() {}
 
 func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[147]
+	mi := &file_agent_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13786,7 +14205,7 @@ func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTraffic.ProtoReflect.Descriptor instead.
 func (*PeerTraffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{147}
+	return file_agent_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *PeerTraffic) GetPolled() *durationpb.Duration {
@@ -13832,7 +14251,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_agent_proto_msgTypes[148]
+	mi := &file_agent_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13844,7 +14263,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[148]
+	mi := &file_agent_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13857,7 +14276,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{148}
+	return file_agent_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Peer) GetAddress() string {
@@ -13898,7 +14317,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[149]
+	mi := &file_agent_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13910,7 +14329,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[149]
+	mi := &file_agent_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13923,7 +14342,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{149}
+	return file_agent_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -13950,7 +14369,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[150]
+	mi := &file_agent_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13962,7 +14381,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[150]
+	mi := &file_agent_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13975,7 +14394,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{150}
+	return file_agent_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -14024,7 +14443,7 @@ type Unread struct {
 
 func (x *Unread) Reset() {
 	*x = Unread{}
-	mi := &file_agent_proto_msgTypes[151]
+	mi := &file_agent_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14036,7 +14455,7 @@ func (x *Unread) String() string {
 func (*Unread) ProtoMessage() {}
 
 func (x *Unread) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[151]
+	mi := &file_agent_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14049,7 +14468,7 @@ func (x *Unread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unread.ProtoReflect.Descriptor instead.
 func (*Unread) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{151}
+	return file_agent_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Unread) GetEncrypted() uint64 {
@@ -15160,7 +15579,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x03cpu\x18\x01 \x01(\x01R\x03cpu\x12\x1c\n" +
 	"\tthrottled\x18\x02 \x01(\x01R\tthrottled\x12\x16\n" +
 	"\x06memory\x18\x03 \x01(\x01R\x06memory\x12 \n" +
-	"\vconnections\x18\x04 \x01(\x01R\vconnections\"\xbc\x03\n" +
+	"\vconnections\x18\x04 \x01(\x01R\vconnections\"\xfc\x03\n" +
 	"\x0fDiagnoseRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x1a\n" +
@@ -15176,7 +15595,53 @@ const file_agent_proto_rawDesc = "" +
 	"\x06digest\x18y \x01(\tR\x06digest\x12\x1f\n" +
 	"\vall_digests\x18z \x01(\bR\n" +
 	"allDigests\x12\x1b\n" +
-	"\tload_only\x18{ \x01(\bR\bloadOnly\"\x81\x05\n" +
+	"\tload_only\x18{ \x01(\bR\bloadOnly\x12>\n" +
+	"\btimeline\x18\xb4\x01 \x01(\v2!.mooring.agent.v1.TimelineRequestR\btimeline\"G\n" +
+	"\x0fTimelineRequest\x12\x14\n" +
+	"\x05parts\x18\x01 \x01(\rR\x05parts\x12\x1e\n" +
+	"\n" +
+	"statements\x18\x02 \x01(\bR\n" +
+	"statements\"\xf4\x01\n" +
+	"\bTimeline\x12\x16\n" +
+	"\x06engine\x18\x01 \x01(\tR\x06engine\x123\n" +
+	"\x05steps\x18\x02 \x03(\v2\x1d.mooring.agent.v1.HistoryStepR\x05steps\x12?\n" +
+	"\n" +
+	"statements\x18\x03 \x03(\v2\x1f.mooring.agent.v1.CountedDigestR\n" +
+	"statements\x12:\n" +
+	"\achanges\x18\x04 \x03(\v2 .mooring.agent.v1.RecordedChangeR\achanges\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x05 \x01(\bR\n" +
+	"incomplete\"\xe6\x02\n" +
+	"\n" +
+	"StepDetail\x12\x12\n" +
+	"\x04role\x18\x01 \x01(\tR\x04role\x12\x1d\n" +
+	"\n" +
+	"copy_fault\x18\x02 \x01(\tR\tcopyFault\x120\n" +
+	"\x05total\x18\x03 \x01(\v2\x1a.mooring.agent.v1.StepCostR\x05total\x12:\n" +
+	"\n" +
+	"statements\x18\x04 \x03(\v2\x1a.mooring.agent.v1.StepCostR\n" +
+	"statements\x12,\n" +
+	"\x0freported_errors\x18\x05 \x01(\x04H\x00R\x0ereportedErrors\x88\x01\x01\x12-\n" +
+	"\x12failed_connections\x18\x06 \x01(\x04R\x11failedConnections\x12\x18\n" +
+	"\aclients\x18\a \x03(\tR\aclients\x12,\n" +
+	"\x12memory_limit_bytes\x18\b \x01(\x03R\x10memoryLimitBytesB\x12\n" +
+	"\x10_reported_errors\"\xf1\x02\n" +
+	"\bStepCost\x12\x1c\n" +
+	"\tstatement\x18\x01 \x01(\rR\tstatement\x12\x14\n" +
+	"\x05calls\x18\x02 \x01(\x04R\x05calls\x12\x14\n" +
+	"\x05timed\x18\x03 \x01(\x04R\x05timed\x12\x16\n" +
+	"\x06errors\x18\x04 \x01(\x04R\x06errors\x12\x12\n" +
+	"\x04rows\x18\x05 \x01(\x04R\x04rows\x12\x10\n" +
+	"\x03cpu\x18\x06 \x01(\x02R\x03cpu\x12\x12\n" +
+	"\x04disk\x18\a \x01(\x02R\x04disk\x12\x16\n" +
+	"\x06asleep\x18\b \x01(\x02R\x06asleep\x12\x16\n" +
+	"\x06queued\x18\t \x01(\x02R\x06queued\x12\"\n" +
+	"\funattributed\x18\n" +
+	" \x01(\x02R\funattributed\x12\x1c\n" +
+	"\tthrottled\x18\v \x01(\x02R\tthrottled\x12\x1c\n" +
+	"\tcontended\x18\f \x01(\x02R\tcontended\x12\x16\n" +
+	"\x06client\x18\r \x01(\x02R\x06client\x12!\n" +
+	"\fearlier_mean\x18\x0e \x01(\x02R\vearlierMean\"\xba\x05\n" +
 	"\rDiagnoseReply\x128\n" +
 	"\aexplain\x18\x01 \x01(\v2\x1e.mooring.agent.v1.ExplainReplyR\aexplain\x123\n" +
 	"\x05steps\x18\x02 \x03(\v2\x1d.mooring.agent.v1.HistoryStepR\x05steps\x126\n" +
@@ -15188,7 +15653,8 @@ const file_agent_proto_rawDesc = "" +
 	"\x06detail\x18x \x01(\bR\x06detail\x12E\n" +
 	"\ftransactions\x18y \x03(\v2!.mooring.agent.v1.TransactionLoadR\ftransactions\x129\n" +
 	"\x05ended\x18\x82\x01 \x01(\v2\".mooring.agent.v1.EndedConnectionsR\x05ended\x12:\n" +
-	"\terror_log\x18\xaa\x01 \x03(\v2\x1c.mooring.agent.v1.ErrorCountR\berrorLog\"\xa9\x02\n" +
+	"\terror_log\x18\xaa\x01 \x03(\v2\x1c.mooring.agent.v1.ErrorCountR\berrorLog\x127\n" +
+	"\btimeline\x18\xb4\x01 \x01(\v2\x1a.mooring.agent.v1.TimelineR\btimeline\"\xa9\x02\n" +
 	"\x0fTransactionLoad\x12\x1e\n" +
 	"\n" +
 	"statements\x18\x01 \x03(\tR\n" +
@@ -15377,7 +15843,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x05after\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05after\x12\x13\n" +
 	"\x02up\x18\x03 \x01(\bH\x00R\x02up\x88\x01\x01\x12\x12\n" +
 	"\x04role\x18\x04 \x01(\tR\x04roleB\x05\n" +
-	"\x03_up\"\x85\n" +
+	"\x03_up\"\xbc\n" +
 	"\n" +
 	"\vHistoryStep\x120\n" +
 	"\x05start\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05start\x121\n" +
@@ -15407,7 +15873,8 @@ const file_agent_proto_rawDesc = "" +
 	"time_split\x18\x13 \x01(\v2\x1b.mooring.agent.v1.TimeSplitR\ttimeSplit\x12\x1c\n" +
 	"\tabandoned\x18\x14 \x01(\x04R\tabandoned\x12-\n" +
 	"\x04mean\x18x \x01(\v2\x19.google.protobuf.DurationR\x04mean\x120\n" +
-	"\x14cpu_limit_millicores\x18y \x01(\x03R\x12cpuLimitMillicores\x1a=\n" +
+	"\x14cpu_limit_millicores\x18y \x01(\x03R\x12cpuLimitMillicores\x125\n" +
+	"\x06detail\x18\xb4\x01 \x01(\v2\x1c.mooring.agent.v1.StepDetailR\x06detail\x1a=\n" +
 	"\x0fErrorCodesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1aS\n" +
@@ -15487,7 +15954,7 @@ func file_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 169)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 173)
 var file_agent_proto_goTypes = []any{
 	(Rejection_Reason)(0),         // 0: mooring.agent.v1.Rejection.Reason
 	(*ApplyRequest)(nil),          // 1: mooring.agent.v1.ApplyRequest
@@ -15606,67 +16073,71 @@ var file_agent_proto_goTypes = []any{
 	(*Alerting)(nil),              // 114: mooring.agent.v1.Alerting
 	(*AlertThresholds)(nil),       // 115: mooring.agent.v1.AlertThresholds
 	(*DiagnoseRequest)(nil),       // 116: mooring.agent.v1.DiagnoseRequest
-	(*DiagnoseReply)(nil),         // 117: mooring.agent.v1.DiagnoseReply
-	(*TransactionLoad)(nil),       // 118: mooring.agent.v1.TransactionLoad
-	(*Incidents)(nil),             // 119: mooring.agent.v1.Incidents
-	(*Incident)(nil),              // 120: mooring.agent.v1.Incident
-	(*RecordedChange)(nil),        // 121: mooring.agent.v1.RecordedChange
-	(*FormerInstance)(nil),        // 122: mooring.agent.v1.FormerInstance
-	(*DigestLoad)(nil),            // 123: mooring.agent.v1.DigestLoad
-	(*ProfileRequest)(nil),        // 124: mooring.agent.v1.ProfileRequest
-	(*ProfileReply)(nil),          // 125: mooring.agent.v1.ProfileReply
-	(*ProfiledResource)(nil),      // 126: mooring.agent.v1.ProfiledResource
-	(*ProfiledHour)(nil),          // 127: mooring.agent.v1.ProfiledHour
-	(*PlanRequest)(nil),           // 128: mooring.agent.v1.PlanRequest
-	(*PlanReply)(nil),             // 129: mooring.agent.v1.PlanReply
-	(*PlannedMove)(nil),           // 130: mooring.agent.v1.PlannedMove
-	(*AdviseRequest)(nil),         // 131: mooring.agent.v1.AdviseRequest
-	(*AdviseReply)(nil),           // 132: mooring.agent.v1.AdviseReply
-	(*NeedTogether)(nil),          // 133: mooring.agent.v1.NeedTogether
-	(*YoungProfile)(nil),          // 134: mooring.agent.v1.YoungProfile
-	(*Advice)(nil),                // 135: mooring.agent.v1.Advice
-	(*ReachRequest)(nil),          // 136: mooring.agent.v1.ReachRequest
-	(*ReachReply)(nil),            // 137: mooring.agent.v1.ReachReply
-	(*HistoryRequest)(nil),        // 138: mooring.agent.v1.HistoryRequest
-	(*Workload)(nil),              // 139: mooring.agent.v1.Workload
-	(*Backend)(nil),               // 140: mooring.agent.v1.Backend
-	(*Layers)(nil),                // 141: mooring.agent.v1.Layers
-	(*LayerStatement)(nil),        // 142: mooring.agent.v1.LayerStatement
-	(*LayerMember)(nil),           // 143: mooring.agent.v1.LayerMember
-	(*HistoryReply)(nil),          // 144: mooring.agent.v1.HistoryReply
-	(*Persistence)(nil),           // 145: mooring.agent.v1.Persistence
-	(*RoleStep)(nil),              // 146: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 147: mooring.agent.v1.HistoryStep
-	(*PeerTraffic)(nil),           // 148: mooring.agent.v1.PeerTraffic
-	(*Peer)(nil),                  // 149: mooring.agent.v1.Peer
-	(*WhereRequest)(nil),          // 150: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 151: mooring.agent.v1.WhereReply
-	(*Unread)(nil),                // 152: mooring.agent.v1.Unread
-	nil,                           // 153: mooring.agent.v1.IsolationRules.GradesEntry
-	nil,                           // 154: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 155: mooring.agent.v1.StatusReply.PodMemoryEntry
-	nil,                           // 156: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
-	nil,                           // 157: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 158: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 159: mooring.agent.v1.Record.TagsEntry
-	nil,                           // 160: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 161: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 162: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 163: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 164: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 165: mooring.agent.v1.CountedLately.WaitsEntry
-	nil,                           // 166: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 167: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 168: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 169: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 170: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 171: google.protobuf.Timestamp
-	(*InspectionPolicy)(nil),      // 172: mooring.agent.v1.InspectionPolicy
-	(*UsageProfile)(nil),          // 173: mooring.agent.v1.UsageProfile
-	(*CheckLoginRequest)(nil),     // 174: mooring.agent.v1.CheckLoginRequest
-	(*IndexWorkloadRequest)(nil),  // 175: mooring.agent.v1.IndexWorkloadRequest
-	(*CheckLoginReply)(nil),       // 176: mooring.agent.v1.CheckLoginReply
-	(*IndexWorkloadReply)(nil),    // 177: mooring.agent.v1.IndexWorkloadReply
+	(*TimelineRequest)(nil),       // 117: mooring.agent.v1.TimelineRequest
+	(*Timeline)(nil),              // 118: mooring.agent.v1.Timeline
+	(*StepDetail)(nil),            // 119: mooring.agent.v1.StepDetail
+	(*StepCost)(nil),              // 120: mooring.agent.v1.StepCost
+	(*DiagnoseReply)(nil),         // 121: mooring.agent.v1.DiagnoseReply
+	(*TransactionLoad)(nil),       // 122: mooring.agent.v1.TransactionLoad
+	(*Incidents)(nil),             // 123: mooring.agent.v1.Incidents
+	(*Incident)(nil),              // 124: mooring.agent.v1.Incident
+	(*RecordedChange)(nil),        // 125: mooring.agent.v1.RecordedChange
+	(*FormerInstance)(nil),        // 126: mooring.agent.v1.FormerInstance
+	(*DigestLoad)(nil),            // 127: mooring.agent.v1.DigestLoad
+	(*ProfileRequest)(nil),        // 128: mooring.agent.v1.ProfileRequest
+	(*ProfileReply)(nil),          // 129: mooring.agent.v1.ProfileReply
+	(*ProfiledResource)(nil),      // 130: mooring.agent.v1.ProfiledResource
+	(*ProfiledHour)(nil),          // 131: mooring.agent.v1.ProfiledHour
+	(*PlanRequest)(nil),           // 132: mooring.agent.v1.PlanRequest
+	(*PlanReply)(nil),             // 133: mooring.agent.v1.PlanReply
+	(*PlannedMove)(nil),           // 134: mooring.agent.v1.PlannedMove
+	(*AdviseRequest)(nil),         // 135: mooring.agent.v1.AdviseRequest
+	(*AdviseReply)(nil),           // 136: mooring.agent.v1.AdviseReply
+	(*NeedTogether)(nil),          // 137: mooring.agent.v1.NeedTogether
+	(*YoungProfile)(nil),          // 138: mooring.agent.v1.YoungProfile
+	(*Advice)(nil),                // 139: mooring.agent.v1.Advice
+	(*ReachRequest)(nil),          // 140: mooring.agent.v1.ReachRequest
+	(*ReachReply)(nil),            // 141: mooring.agent.v1.ReachReply
+	(*HistoryRequest)(nil),        // 142: mooring.agent.v1.HistoryRequest
+	(*Workload)(nil),              // 143: mooring.agent.v1.Workload
+	(*Backend)(nil),               // 144: mooring.agent.v1.Backend
+	(*Layers)(nil),                // 145: mooring.agent.v1.Layers
+	(*LayerStatement)(nil),        // 146: mooring.agent.v1.LayerStatement
+	(*LayerMember)(nil),           // 147: mooring.agent.v1.LayerMember
+	(*HistoryReply)(nil),          // 148: mooring.agent.v1.HistoryReply
+	(*Persistence)(nil),           // 149: mooring.agent.v1.Persistence
+	(*RoleStep)(nil),              // 150: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 151: mooring.agent.v1.HistoryStep
+	(*PeerTraffic)(nil),           // 152: mooring.agent.v1.PeerTraffic
+	(*Peer)(nil),                  // 153: mooring.agent.v1.Peer
+	(*WhereRequest)(nil),          // 154: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 155: mooring.agent.v1.WhereReply
+	(*Unread)(nil),                // 156: mooring.agent.v1.Unread
+	nil,                           // 157: mooring.agent.v1.IsolationRules.GradesEntry
+	nil,                           // 158: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 159: mooring.agent.v1.StatusReply.PodMemoryEntry
+	nil,                           // 160: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
+	nil,                           // 161: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 162: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 163: mooring.agent.v1.Record.TagsEntry
+	nil,                           // 164: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 165: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 166: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 167: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 168: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 169: mooring.agent.v1.CountedLately.WaitsEntry
+	nil,                           // 170: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 171: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 172: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 173: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 174: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 175: google.protobuf.Timestamp
+	(*InspectionPolicy)(nil),      // 176: mooring.agent.v1.InspectionPolicy
+	(*UsageProfile)(nil),          // 177: mooring.agent.v1.UsageProfile
+	(*CheckLoginRequest)(nil),     // 178: mooring.agent.v1.CheckLoginRequest
+	(*IndexWorkloadRequest)(nil),  // 179: mooring.agent.v1.IndexWorkloadRequest
+	(*CheckLoginReply)(nil),       // 180: mooring.agent.v1.CheckLoginReply
+	(*IndexWorkloadReply)(nil),    // 181: mooring.agent.v1.IndexWorkloadReply
 }
 var file_agent_proto_depIdxs = []int32{
 	31,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -15686,12 +16157,12 @@ var file_agent_proto_depIdxs = []int32{
 	3,   // 14: mooring.agent.v1.Policy.conflicts:type_name -> mooring.agent.v1.PodPolicies
 	16,  // 15: mooring.agent.v1.PodPolicies.statements:type_name -> mooring.agent.v1.StatementsPolicy
 	76,  // 16: mooring.agent.v1.PodPolicies.sessions:type_name -> mooring.agent.v1.SessionsPolicy
-	153, // 17: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
+	157, // 17: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
 	10,  // 18: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
 	11,  // 19: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
-	170, // 20: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
-	171, // 21: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
-	171, // 22: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
+	174, // 20: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
+	175, // 21: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
+	175, // 22: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
 	16,  // 23: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
 	76,  // 24: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
 	15,  // 25: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
@@ -15699,11 +16170,11 @@ var file_agent_proto_depIdxs = []int32{
 	8,   // 27: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
 	114, // 28: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
 	113, // 29: mooring.agent.v1.Declared.finding_rules:type_name -> mooring.agent.v1.FindingRule
-	172, // 30: mooring.agent.v1.Declared.inspection:type_name -> mooring.agent.v1.InspectionPolicy
+	176, // 30: mooring.agent.v1.Declared.inspection:type_name -> mooring.agent.v1.InspectionPolicy
 	33,  // 31: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
-	170, // 32: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	170, // 33: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	170, // 34: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	174, // 32: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	174, // 33: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	174, // 34: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
 	17,  // 35: mooring.agent.v1.StatementsPolicy.audit_rules:type_name -> mooring.agent.v1.AuditRule
 	89,  // 36: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
 	87,  // 37: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
@@ -15711,33 +16182,33 @@ var file_agent_proto_depIdxs = []int32{
 	47,  // 39: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
 	21,  // 40: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
 	32,  // 41: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	170, // 42: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	174, // 42: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
 	20,  // 43: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	170, // 44: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	174, // 44: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
 	32,  // 45: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
 	32,  // 46: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	171, // 47: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	171, // 48: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	175, // 47: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	175, // 48: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
 	32,  // 49: mooring.agent.v1.StartSize.from:type_name -> mooring.agent.v1.Size
 	32,  // 50: mooring.agent.v1.StartSize.to:type_name -> mooring.agent.v1.Size
 	32,  // 51: mooring.agent.v1.StartSize.pod:type_name -> mooring.agent.v1.Size
-	171, // 52: mooring.agent.v1.PodMemory.exhausted:type_name -> google.protobuf.Timestamp
+	175, // 52: mooring.agent.v1.PodMemory.exhausted:type_name -> google.protobuf.Timestamp
 	35,  // 53: mooring.agent.v1.IdleVolume.demand:type_name -> mooring.agent.v1.Demand
 	0,   // 54: mooring.agent.v1.Rejection.reason:type_name -> mooring.agent.v1.Rejection.Reason
 	32,  // 55: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	170, // 56: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	170, // 57: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
+	174, // 56: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	174, // 57: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
 	35,  // 58: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
 	35,  // 59: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
 	35,  // 60: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
-	171, // 61: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
-	154, // 62: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	170, // 63: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	171, // 64: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	170, // 65: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	170, // 66: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	175, // 61: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
+	158, // 62: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	174, // 63: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	175, // 64: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	174, // 65: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	174, // 66: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
 	90,  // 67: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	171, // 68: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	175, // 68: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
 	49,  // 69: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
 	89,  // 70: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
 	90,  // 71: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
@@ -15746,22 +16217,22 @@ var file_agent_proto_depIdxs = []int32{
 	94,  // 74: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
 	43,  // 75: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
 	27,  // 76: mooring.agent.v1.StatusReply.idle_volumes:type_name -> mooring.agent.v1.IdleVolume
-	155, // 77: mooring.agent.v1.StatusReply.pod_memory:type_name -> mooring.agent.v1.StatusReply.PodMemoryEntry
-	122, // 78: mooring.agent.v1.StatusReply.former_instances:type_name -> mooring.agent.v1.FormerInstance
+	159, // 77: mooring.agent.v1.StatusReply.pod_memory:type_name -> mooring.agent.v1.StatusReply.PodMemoryEntry
+	126, // 78: mooring.agent.v1.StatusReply.former_instances:type_name -> mooring.agent.v1.FormerInstance
 	42,  // 79: mooring.agent.v1.StatusReply.kubelet_bypass:type_name -> mooring.agent.v1.KubeletBypass
 	44,  // 80: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
 	45,  // 81: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
 	46,  // 82: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	171, // 83: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	171, // 84: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	175, // 83: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	175, // 84: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
 	47,  // 85: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	171, // 86: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	171, // 87: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	175, // 86: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	175, // 87: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
 	48,  // 88: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
 	48,  // 89: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
 	48,  // 90: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	170, // 91: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	170, // 92: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	174, // 91: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	174, // 92: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
 	87,  // 93: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
 	88,  // 94: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
 	68,  // 95: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
@@ -15780,264 +16251,272 @@ var file_agent_proto_depIdxs = []int32{
 	111, // 108: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
 	114, // 109: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
 	9,   // 110: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
-	173, // 111: mooring.agent.v1.Instance.profile:type_name -> mooring.agent.v1.UsageProfile
+	177, // 111: mooring.agent.v1.Instance.profile:type_name -> mooring.agent.v1.UsageProfile
 	34,  // 112: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
 	63,  // 113: mooring.agent.v1.Instance.configured:type_name -> mooring.agent.v1.Configured
 	51,  // 114: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
-	170, // 115: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	170, // 116: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	170, // 117: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
-	152, // 118: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
-	170, // 119: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
+	174, // 115: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	174, // 116: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	174, // 117: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
+	156, // 118: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
+	174, // 119: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
 	56,  // 120: mooring.agent.v1.Recent.shard_load:type_name -> mooring.agent.v1.ShardLoad
-	156, // 121: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
+	160, // 121: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
 	56,  // 122: mooring.agent.v1.ShardComparison.median:type_name -> mooring.agent.v1.ShardLoad
-	170, // 123: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
-	170, // 124: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
-	170, // 125: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	170, // 126: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	174, // 123: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
+	174, // 124: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
+	174, // 125: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	174, // 126: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
 	67,  // 127: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
 	66,  // 128: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
 	61,  // 129: mooring.agent.v1.Active.durability:type_name -> mooring.agent.v1.Durability
 	62,  // 130: mooring.agent.v1.Durability.standbys:type_name -> mooring.agent.v1.Standby
 	65,  // 131: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
-	171, // 132: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	170, // 133: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	157, // 134: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	170, // 135: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	170, // 136: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	152, // 137: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	175, // 132: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	174, // 133: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	161, // 134: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	174, // 135: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	174, // 136: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	156, // 137: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
 	69,  // 138: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 139: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	170, // 140: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	170, // 141: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	170, // 142: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	170, // 143: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	170, // 144: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	170, // 145: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	170, // 146: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	170, // 147: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	158, // 148: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	174, // 139: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	174, // 140: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	174, // 141: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	174, // 142: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	174, // 143: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	174, // 144: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	174, // 145: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	174, // 146: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	174, // 147: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	162, // 148: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
 	71,  // 149: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	170, // 150: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	170, // 151: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	174, // 150: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	174, // 151: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
 	70,  // 152: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	171, // 153: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	175, // 153: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
 	71,  // 154: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
 	69,  // 155: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 156: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
-	171, // 157: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	174, // 156: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	175, // 157: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
 	81,  // 158: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
 	82,  // 159: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
 	84,  // 160: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
-	170, // 161: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	174, // 161: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
 	79,  // 162: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	170, // 163: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
+	174, // 163: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
 	80,  // 164: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
-	170, // 165: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
-	170, // 166: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
-	171, // 167: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	174, // 165: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	174, // 166: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	175, // 167: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
 	83,  // 168: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
 	81,  // 169: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
-	171, // 170: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	170, // 171: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	170, // 172: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	170, // 173: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	175, // 170: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	174, // 171: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	174, // 172: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	174, // 173: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
 	69,  // 174: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	171, // 175: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	159, // 176: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
-	170, // 177: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	170, // 178: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	160, // 179: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	170, // 180: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	161, // 181: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	171, // 182: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	171, // 183: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	171, // 184: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	171, // 185: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	170, // 186: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	175, // 175: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	163, // 176: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
+	174, // 177: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	174, // 178: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	164, // 179: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	174, // 180: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	165, // 181: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	175, // 182: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	175, // 183: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	175, // 184: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	175, // 185: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	174, // 186: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
 	93,  // 187: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	162, // 188: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	171, // 189: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	166, // 188: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	175, // 189: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
 	94,  // 190: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
 	97,  // 191: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
 	101, // 192: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	170, // 193: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	170, // 194: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	174, // 193: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	174, // 194: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
 	103, // 195: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	163, // 196: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	170, // 197: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	164, // 198: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	167, // 196: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	174, // 197: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	168, // 198: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
 	104, // 199: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
 	104, // 200: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
 	105, // 201: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
 	100, // 202: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	152, // 203: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	156, // 203: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
 	70,  // 204: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
 	98,  // 205: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
 	79,  // 206: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
-	171, // 207: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
-	170, // 208: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
-	170, // 209: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
+	175, // 207: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
+	174, // 208: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
+	174, // 209: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
 	99,  // 210: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
-	170, // 211: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
-	170, // 212: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
-	170, // 213: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	165, // 214: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	170, // 215: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	174, // 211: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
+	174, // 212: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
+	174, // 213: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	169, // 214: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	174, // 215: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
 	102, // 216: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
 	69,  // 217: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
 	69,  // 218: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	166, // 219: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	170, // 219: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
 	101, // 220: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	170, // 221: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	174, // 221: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
 	102, // 222: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	170, // 223: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	170, // 224: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	171, // 225: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	171, // 226: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	170, // 227: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	174, // 223: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	174, // 224: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	175, // 225: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	175, // 226: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	174, // 227: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
 	108, // 228: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	121, // 229: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
+	125, // 229: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
 	112, // 230: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
-	171, // 231: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	171, // 232: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	175, // 231: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	175, // 232: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
 	82,  // 233: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
 	109, // 234: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
 	110, // 235: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
-	171, // 236: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
+	175, // 236: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
 	108, // 237: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
 	112, // 238: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
-	170, // 239: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	174, // 239: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
 	115, // 240: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
-	170, // 241: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
-	171, // 242: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
-	171, // 243: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
-	107, // 244: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
-	147, // 245: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	123, // 246: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
-	96,  // 247: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
-	96,  // 248: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
-	119, // 249: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
-	84,  // 250: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
-	118, // 251: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
-	79,  // 252: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	74,  // 253: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
-	170, // 254: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
-	170, // 255: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
-	120, // 256: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
-	171, // 257: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
-	108, // 258: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
-	82,  // 259: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
-	171, // 260: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
-	171, // 261: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
-	171, // 262: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
-	170, // 263: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
-	69,  // 264: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 265: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 266: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
-	171, // 267: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	126, // 268: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	127, // 269: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	130, // 270: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	170, // 271: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	171, // 272: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	171, // 273: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	135, // 274: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	134, // 275: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	133, // 276: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	171, // 277: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	171, // 278: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	170, // 279: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
-	170, // 280: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
-	101, // 281: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
-	103, // 282: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
-	140, // 283: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
-	143, // 284: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
-	143, // 285: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
-	170, // 286: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
-	170, // 287: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
-	108, // 288: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
-	142, // 289: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
-	170, // 290: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
-	170, // 291: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
-	170, // 292: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
-	171, // 293: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	147, // 294: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	108, // 295: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	146, // 296: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	60,  // 297: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	139, // 298: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
-	64,  // 299: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
-	145, // 300: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
-	171, // 301: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	171, // 302: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	171, // 303: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	170, // 304: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	170, // 305: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	170, // 306: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	167, // 307: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	170, // 308: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	168, // 309: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	105, // 310: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	152, // 311: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	148, // 312: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	170, // 313: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	69,  // 314: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 315: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	170, // 316: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
-	170, // 317: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	149, // 318: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	170, // 319: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	169, // 320: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	26,  // 321: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
-	57,  // 322: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
-	170, // 323: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	170, // 324: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	170, // 325: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	1,   // 326: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	37,  // 327: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	38,  // 328: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	39,  // 329: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	95,  // 330: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	106, // 331: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	77,  // 332: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
-	124, // 333: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	128, // 334: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	131, // 335: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	138, // 336: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	116, // 337: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
-	85,  // 338: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	174, // 339: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
-	136, // 340: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	150, // 341: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	4,   // 342: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
-	175, // 343: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
-	54,  // 344: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
-	18,  // 345: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	41,  // 346: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	41,  // 347: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	40,  // 348: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	96,  // 349: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	107, // 350: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	78,  // 351: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	125, // 352: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	129, // 353: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	132, // 354: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	144, // 355: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	117, // 356: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	86,  // 357: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	176, // 358: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
-	137, // 359: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	151, // 360: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	5,   // 361: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
-	177, // 362: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
-	55,  // 363: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
-	345, // [345:364] is the sub-list for method output_type
-	326, // [326:345] is the sub-list for method input_type
-	326, // [326:326] is the sub-list for extension type_name
-	326, // [326:326] is the sub-list for extension extendee
-	0,   // [0:326] is the sub-list for field type_name
+	174, // 241: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	175, // 242: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	175, // 243: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
+	117, // 244: mooring.agent.v1.DiagnoseRequest.timeline:type_name -> mooring.agent.v1.TimelineRequest
+	151, // 245: mooring.agent.v1.Timeline.steps:type_name -> mooring.agent.v1.HistoryStep
+	103, // 246: mooring.agent.v1.Timeline.statements:type_name -> mooring.agent.v1.CountedDigest
+	125, // 247: mooring.agent.v1.Timeline.changes:type_name -> mooring.agent.v1.RecordedChange
+	120, // 248: mooring.agent.v1.StepDetail.total:type_name -> mooring.agent.v1.StepCost
+	120, // 249: mooring.agent.v1.StepDetail.statements:type_name -> mooring.agent.v1.StepCost
+	107, // 250: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	151, // 251: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	127, // 252: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	96,  // 253: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	96,  // 254: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
+	123, // 255: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
+	84,  // 256: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
+	122, // 257: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
+	79,  // 258: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	74,  // 259: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
+	118, // 260: mooring.agent.v1.DiagnoseReply.timeline:type_name -> mooring.agent.v1.Timeline
+	174, // 261: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
+	174, // 262: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
+	124, // 263: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
+	175, // 264: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
+	108, // 265: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
+	82,  // 266: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
+	175, // 267: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
+	175, // 268: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
+	175, // 269: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
+	174, // 270: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	69,  // 271: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 272: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
+	174, // 273: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
+	175, // 274: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	130, // 275: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	131, // 276: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	134, // 277: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	174, // 278: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	175, // 279: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	175, // 280: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	139, // 281: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	138, // 282: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	137, // 283: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	175, // 284: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	175, // 285: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	174, // 286: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
+	174, // 287: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	101, // 288: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	103, // 289: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	144, // 290: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	147, // 291: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	147, // 292: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	174, // 293: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	174, // 294: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	108, // 295: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	146, // 296: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
+	174, // 297: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
+	174, // 298: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
+	174, // 299: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	175, // 300: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	151, // 301: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	108, // 302: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	150, // 303: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	60,  // 304: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	143, // 305: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	64,  // 306: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
+	149, // 307: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
+	175, // 308: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	175, // 309: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	175, // 310: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	174, // 311: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	174, // 312: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	174, // 313: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	171, // 314: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	174, // 315: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	172, // 316: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	105, // 317: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	156, // 318: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	152, // 319: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	174, // 320: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	69,  // 321: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 322: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	174, // 323: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
+	119, // 324: mooring.agent.v1.HistoryStep.detail:type_name -> mooring.agent.v1.StepDetail
+	174, // 325: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	153, // 326: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	174, // 327: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	173, // 328: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	26,  // 329: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
+	57,  // 330: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
+	174, // 331: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	174, // 332: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	174, // 333: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	1,   // 334: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	37,  // 335: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	38,  // 336: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	39,  // 337: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	95,  // 338: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	106, // 339: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	77,  // 340: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	128, // 341: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	132, // 342: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	135, // 343: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	142, // 344: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	116, // 345: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	85,  // 346: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	178, // 347: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
+	140, // 348: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	154, // 349: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	4,   // 350: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
+	179, // 351: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
+	54,  // 352: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
+	18,  // 353: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	41,  // 354: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	41,  // 355: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	40,  // 356: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	96,  // 357: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	107, // 358: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	78,  // 359: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	129, // 360: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	133, // 361: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	136, // 362: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	148, // 363: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	121, // 364: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	86,  // 365: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	180, // 366: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
+	141, // 367: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	155, // 368: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	5,   // 369: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
+	181, // 370: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
+	55,  // 371: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
+	353, // [353:372] is the sub-list for method output_type
+	334, // [334:353] is the sub-list for method input_type
+	334, // [334:334] is the sub-list for extension type_name
+	334, // [334:334] is the sub-list for extension extendee
+	0,   // [0:334] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -16072,19 +16551,20 @@ func file_agent_proto_init() {
 	file_agent_proto_msgTypes[62].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[86].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[96].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[122].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[142].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[145].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[118].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[126].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[146].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[147].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[149].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[150].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[151].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[154].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   169,
+			NumMessages:   173,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

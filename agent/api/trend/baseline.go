@@ -34,6 +34,7 @@ func NewBaseline(points []Summary, onset time.Time) *Baseline {
 		}
 		s.Sessions = SessionSummary{Advisory: s.Sessions.Advisory}
 		s.NamedLoad = nil
+		s.Clients = nil
 		s.Judgment = Judgment{}
 		b.steps = append(b.steps, k.pack(s))
 	}

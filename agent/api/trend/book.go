@@ -290,6 +290,7 @@ func (r *ring) endStep(now Sample, follows bool) {
 		step.Activity.RoundTrip = r.roundTrips.current(step.Activity.RoundTrip, r.peers)
 		step.Sessions, r.sessions = r.sessions, SessionSummary{}
 		step.Sessions.Senders = topSenders(step.Sessions.Senders)
+		step.Clients = ClientsOf(r.peers, step.Sessions.Ended)
 		step.ErrorLog, r.errorLog = r.errorLog, state.ErrorLog{}
 		step.Restarts += r.replaced
 		step.OOMKills += r.killed

@@ -84,7 +84,8 @@ func (k *packer) pack(s Summary) *packedStep {
 	}
 	p := &packedStep{start: s.Start, length: s.Length, strings: k.strings, numbers: make([]byte, 0, k.size)}
 	// The long lists follow the totals, so that a reader can stop before them.
-	lists := Summary{Digests: s.Digests, Templates: s.Templates, NamedLoad: s.NamedLoad, Supplies: s.Supplies}
+	lists := Summary{Digests: s.Digests, Templates: s.Templates, NamedLoad: s.NamedLoad, Supplies: s.Supplies, Clients: s.Clients}
+	s.Clients = nil
 	s.Digests, s.Templates, s.NamedLoad, s.Supplies = nil, nil, nil, nil
 	s.Start, s.Length = time.Time{}, 0
 	part := reflect.ValueOf(&s).Elem()

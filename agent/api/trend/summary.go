@@ -80,6 +80,8 @@ type Summary struct {
 	Replication  Replication
 	// PeerTraffic is set only in the steps of a Book.
 	PeerTraffic state.PeerTraffic
+	// So is Clients, which has the sorted addresses that were connected. See ClientsOf. It is shared.
+	Clients []string `json:",omitempty"`
 	// Sessions is also set only by a Book.
 	Sessions SessionSummary
 	// So are NamedLoad, Changes and Disturbance. NamedLoad identifies users and clients.
@@ -381,6 +383,7 @@ func (s *Summary) join(next *Summary, at map[string]int) {
 	s.SocketBytes += next.SocketBytes
 	s.Lost = s.Lost.plus(next.Lost)
 	s.PeerTraffic = s.PeerTraffic.Plus(next.PeerTraffic).Slowest()
+	s.Clients = joinClients(s.Clients, next.Clients)
 	s.Sessions = s.Sessions.Plus(next.Sessions)
 	s.NamedLoad, s.Changes = addLoad(s.NamedLoad, next.NamedLoad), joinChanges(s.Changes, next.Changes)
 	s.Disturbance |= next.Disturbance

@@ -74,6 +74,19 @@ func (o outline) similarity(sent outline) float64 {
 	return period.Ratio(float64(shared), float64(len(o.terms)+added-shared))
 }
 
+// Similarity returns the share of their terms that two statements have in common. related is false unless they are the
+// same operation on the same tables.
+func Similarity(a, b *agentpb.CountedDigest) (share float64, related bool) {
+	first := outlineOf(a)
+	second := outlineOf(b)
+	if first.target == "" || first.target != second.target {
+		return 0, false
+	}
+
+	shared := sharedTerms(first.terms, second.terms)
+	return period.Ratio(shared, len(first.terms)+len(second.terms)-shared), true
+}
+
 func sharedTerms(a, b map[string]bool) (n int) {
 	for term := range a {
 		if b[term] {

@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // QueryType is the command that a DiagnosticQuery serves.
 //
-// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Indexes;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Login;NUMA;Templates;Capacity;Fit;Loss;Nodes
+// +kubebuilder:validation:Enum=Top;Sessions;Diagnose;Inspect;Audit;Indexes;Incidents;Fleet;Period;Database;Plan;Records;Metrics;Login;NUMA;Templates;Capacity;Fit;Loss;Nodes;Compare
 type QueryType string
 
 // Types of queries.
@@ -33,6 +33,8 @@ const (
 	QueryTemplates QueryType = "Templates"
 	// QueryRecords searches the stored records.
 	QueryRecords QueryType = "Records"
+	// QueryCompare says whether a database is as good as it was in an earlier period.
+	QueryCompare QueryType = "Compare"
 	// QueryMetrics has metrics of agents or of the controller.
 	QueryMetrics QueryType = "Metrics"
 	// QueryCapacity has the allocation and usage of pools, nodes and volumes.
@@ -127,6 +129,9 @@ type DiagnosticQuerySpec struct {
 	// records is the search of a query of type Records. Unlike the reply, it is not encrypted.
 	// +optional
 	Records *RecordSearch `json:"records,omitempty"`
+	// compare has the periods of a query of type Compare.
+	// +optional
+	Compare *ComparisonRequest `json:"compare,omitempty"`
 	// metrics selects the data of a query of type Metrics, which is accepted only in the controller's namespace.
 	// +optional
 	Metrics *MetricsSelection `json:"metrics,omitempty"`
