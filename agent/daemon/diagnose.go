@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
+	"github.com/mooring-dev/mooring/agent/storage/excerpt"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
 
@@ -71,6 +72,12 @@ func (a *Agent) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.D
 	case r.GetIncidents():
 		q.NoText = q.NoText || r.GetDetail() // the web UI polls for the titles, which need none of the large files of texts
 		return a.incidentsReply(ctx, q), nil
+	case r.Timeline != nil:
+		q.StepsOnly = true
+		p, err := a.archive.Read(ctx, q)
+		t := excerpt.Timeline(p.History, q.From, q.To, r.GetTimeline(), stepToPB)
+		t.Incomplete = err != nil
+		return &agentpb.DiagnoseReply{Timeline: t}, nil
 	case r.GetCounters():
 		return a.storedCountersReply(ctx, q)
 	case r.GetLoadOnly():

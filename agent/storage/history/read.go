@@ -35,6 +35,8 @@ type Query struct {
 	Past bool
 	// NotBefore excludes all that started earlier, also from the baseline.
 	NotBefore time.Time
+	// StepsOnly saves reading the baseline, the daily profile and the incidents.
+	StepsOnly bool
 }
 
 // fromDisk runs read unless the disk is too slow. A read that hangs keeps its place, so goroutines cannot pile up.
@@ -89,10 +91,16 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 	h, _ := a.cfg.Book.History(q.ID) // it is empty if only the disk knows the instance
 	h.Key, h.ID, h.Name, h.Engine, h.Owner, h.Rules = q.Key, q.ID, q.Name, q.Engine, q.Owner, q.Rules
 	recent := len(fine) > 0 && len(h.Points) > 0 && fine[0].Start.Before(q.From) && q.From.Sub(h.Points[0].Start) > minBaseline
+	if q.StepsOnly {
+		recent = len(fine) > 0 && fine[0].Start.Before(q.From)
+	}
 	hasWeek := len(h.Days) > 0 && h.Days[len(h.Days)-1].From.Before(q.To)
 	stored, err := fromDisk(ctx, a, func() (p Period, err error) {
 		if !recent {
 			p.History, err = a.storedSteps(q)
+		}
+		if q.StepsOnly {
+			return p, err
 		}
 		var daysErr error
 		if !hasWeek {
@@ -166,6 +174,9 @@ func (a *Archive) stepsBetween(key string, from, to time.Time, coarse bool) (ste
 
 func (a *Archive) storedSteps(q Query) (h trend.History, err error) {
 	from := q.From.Add(-baseline)
+	if q.StepsOnly {
+		from = q.From.Add(-coarseStep)
+	}
 	h.Points, err = a.stepsBetween(q.Key, from, q.To, q.To.Sub(q.From) > maxFinePeriod)
 	refined, refineErr := a.refine(q, h.Points)
 	files, listErr := a.filesBetween(q.Key, from, q.To, textsFile)
