@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/controller/api/faultspec"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -18,13 +19,13 @@ func TestNetworkGuardFlags(t *testing.T) {
 		"max-resets=0":          {MaxResets: new(int32(0))},
 		"max-failed-connects=1": {MaxFailedConnects: new(int32(1))},
 	} {
-		g, err := ParseGuard(text)
+		g, err := faultspec.ParseGuard(text)
 		require.NoError(t, err)
 		require.Equal(t, want, g.GuardLimit)
 		_, err = ParseSoak(time.Minute, []string{text})
 		require.ErrorContains(t, err, "only in experiments")
 	}
-	_, err := ParseGuard("max-resets=1%")
+	_, err := faultspec.ParseGuard("max-resets=1%")
 	require.ErrorContains(t, err, `"1%" is not a whole number per second`)
 }
 
@@ -36,7 +37,7 @@ func TestGuardsAsFlags(t *testing.T) {
 		"min-rate=50%,for=30s,of=others":    {Of: v1alpha1.GuardOthers, GuardLimit: crdtypes.GuardLimit{MinRate: &rate, For: &long}},
 		"for=30s,max-replication-delay=10s": {Of: v1alpha1.GuardOthers, GuardLimit: crdtypes.GuardLimit{MaxReplicationDelay: &delay, For: &long}},
 	} {
-		g, err := ParseGuard(text)
+		g, err := faultspec.ParseGuard(text)
 		require.NoError(t, err)
 		require.Equal(t, want, g, text)
 	}

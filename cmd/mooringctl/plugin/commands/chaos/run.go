@@ -18,6 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/templates"
+	"github.com/mooring-dev/mooring/controller/api/faultspec"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -207,7 +208,7 @@ func (f runOptions) apply(x *v1alpha1.ChaosExperimentSpec) error {
 		if text == "none" && len(f.guards) == 1 {
 			break
 		}
-		g, err := specflags.ParseGuard(text)
+		g, err := faultspec.ParseGuard(text)
 		if err != nil {
 			return err
 		}
