@@ -185,25 +185,32 @@ func (inv *Inventory) CheckClients(
 // explainClient adds a client that has no connection left. If the list of connections is partial, only the end of its
 // pod proves that.
 func (inv *Inventory) explainClient(ctx context.Context, a *absence, address string, seen sightings, now time.Time) {
-	var pods corev1.PodList
-	if err := inv.kube.List(ctx, &pods, client.MatchingFields{kube.PodsByAddress: address}, kube.NoCopy); err != nil {
+	pods, err := inv.PodsAt(ctx, address)
+	if err != nil {
 		a.foreign = true
 		return
 	}
 
 	// A newer pod has only inherited the address.
-	running := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool {
+	running := slices.IndexFunc(pods, func(pod corev1.Pod) bool {
 		return isRunning(&pod) && pod.CreationTimestamp.Time.Before(seen.last[address])
 	})
 	switch {
-	case running < 0 && (len(pods.Items) > 0 || inv.clients.endedLately(address, now)):
+	case running < 0 && (len(pods) > 0 || inv.clients.endedLately(address, now)):
 		a.explained = true
 	case seen.partial:
 	case running >= 0:
-		a.running[address] = client.ObjectKeyFromObject(&pods.Items[running])
+		a.running[address] = client.ObjectKeyFromObject(&pods[running])
 	default:
 		a.foreign = true
 	}
+}
+
+// PodsAt returns the pods of any namespace that have an address, or had it when they ended. They are read-only.
+func (inv *Inventory) PodsAt(ctx context.Context, address string) ([]corev1.Pod, error) {
+	var pods corev1.PodList
+	err := inv.kube.List(ctx, &pods, client.MatchingFields{kube.PodsByAddress: address}, kube.NoCopy)
+	return pods.Items, err
 }
 
 func isRunning(pod *corev1.Pod) bool { return pod.DeletionTimestamp == nil && !kube.PodTerminated(pod) }

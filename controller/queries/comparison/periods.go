@@ -1,0 +1,117 @@
+package comparison
+
+import (
+	"slices"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/query"
+)
+
+const (
+	// maxPause is the longest time between two steps of one change, such as the restarts of a rolling update.
+	maxPause = 5 * time.Minute
+	// MaxTransition is the longest change whose end is found.
+	MaxTransition = time.Hour
+	// reconnectTime is how long clients get to return after the last step of a change.
+	reconnectTime = 15 * time.Second
+	// maxRestarts is how often a change restarts one member: for a switchover, and for its update. More is a crash loop.
+	maxRestarts = 2
+	// A change has started up to recordLag before its record. The agent reads settings only once a minute.
+	recordLag        = 30 * time.Second
+	settingRecordLag = 75 * time.Second
+)
+
+// Periods are the times that are compared.
+type Periods struct {
+	// Change is zero unless the periods surround one.
+	Change time.Time
+	Before query.Span
+	After  query.Span
+	// Complete is true if After has its whole length.
+	Complete bool
+}
+
+// Between returns the periods for two spans, of which the later one can end in the future.
+func Between(before, after query.Span, now time.Time) Periods {
+	p := Periods{Before: before, After: after, Complete: !after.To.After(now)}
+	if !p.Complete {
+		p.After.To = slices.MaxFunc([]time.Time{after.From, now}, time.Time.Compare)
+	}
+	return p
+}
+
+// Around returns the periods of a length before and after a change. The later one starts at settled or, if that is
+// zero, when the restarts, role changes and resizes that follow the change have ended.
+func Around(change, settled time.Time, length time.Duration, changes []query.Change, now time.Time) Periods {
+	if settled.IsZero() {
+		settled = endOfChange(change, changes).Add(reconnectTime)
+	}
+
+	p := Between(query.Span{From: change.Add(-length), To: change}, query.Span{From: settled, To: settled.Add(length)}, now)
+	p.Change = change
+	return p
+}
+
+func endOfChange(start time.Time, changes []query.Change) time.Time {
+	type key struct {
+		member string
+		kind   string
+	}
+	counts := map[key]int{}
+
+	end := start
+	for _, c := range changes {
+		if !interrupts(c) || c.Time.Before(start) {
+			continue
+		}
+
+		k := key{c.Member, c.Kind}
+		counts[k]++
+		crashes := c.Kind == string(state.ChangeRestart) && counts[k] > maxRestarts
+		if crashes || c.Time.Sub(end) > maxPause || c.Time.Sub(start) > MaxTransition {
+			break
+		}
+		end = c.Time
+	}
+	return end
+}
+
+// AnyKind selects the last recorded change that a user has made.
+const AnyKind = "last"
+
+// FindRecorded returns the last change of a kind up to a time, and the time before it in which it may have started.
+// One step of a rolling change stands for all of them.
+func FindRecorded(changes []query.Change, kind string, until time.Time) (_ query.Span, found bool) {
+	automatic := []string{string(state.ChangePlan), string(state.ChangeCap)}
+
+	for i, c := range slices.Backward(changes) {
+		selected := c.Kind == kind || kind == AnyKind && !slices.Contains(automatic, c.Kind)
+		if !selected || c.Time.After(until) {
+			continue
+		}
+
+		first := c
+		for _, earlier := range slices.Backward(changes[:i]) {
+			rolling := interrupts(c) && interrupts(earlier) && earlier.Kind != changeStart && first.Time.Sub(earlier.Time) <= maxPause
+			repeated := earlier.Kind == c.Kind && first.Time.Sub(earlier.Time) <= sameEvent
+			if (rolling || repeated) && c.Time.Sub(earlier.Time) <= MaxTransition {
+				first = earlier
+			}
+		}
+
+		lag := recordLag
+		if first.Kind == string(state.ChangeSetting) || first.Kind == string(state.ChangePlan) {
+			lag = settingRecordLag
+		}
+		return query.Span{From: first.Time.Add(-lag), To: first.Time}, true
+	}
+	return query.Span{}, false
+}
+
+// AroundRecorded is Around for a result of FindRecorded.
+func AroundRecorded(start query.Span, settled time.Time, length time.Duration, changes []query.Change, now time.Time) Periods {
+	p := Around(start.To, settled, length, changes, now)
+	p.Before = query.Span{From: start.From.Add(-length), To: start.From}
+	return p
+}
