@@ -8,7 +8,8 @@ import (
 	h "maragu.dev/gomponents/html"
 )
 
-// CodeBlock renders a statement or a command with its lines. what names it for screen readers. The button is hidden
+// CodeBlock renders a statement or a command with its lines. what is its class, and names it for screen readers.
+// The button is hidden
 // unless the page has a script for it.
 func CodeBlock(what, text string) g.Node {
 	// A bidirectional override would show another text than the one that is copied.
@@ -20,7 +21,7 @@ func CodeBlock(what, text string) g.Node {
 	}, text)
 
 	return h.Div(h.Class("code"),
-		h.Pre(g.Text(visible)),
+		h.Pre(h.Class(what), g.Text(visible)),
 		h.Button(h.Type("button"), h.Class("copy"), g.Attr("hidden"), h.Aria("label", "Copy the "+what), g.Text("Copy")),
 	)
 }

@@ -67,7 +67,7 @@ func slowShardBehindGateway(b *testbed.Bed) {
 	tab.Await(`one(".answer", "slower than its peers") && one(".shard li li", "replica") && !one(".badge.unknown")`)
 	tab.Screenshot(filepath.Join(b.Dir, "logs", "database.png"))
 	tab.Click(".summed a", "select amount")
-	assert.Contains(b.T, tab.Text(".statement"), "select amount from entry where account = ?")
+	assert.Contains(b.T, tab.Text(".statement"), "SELECT amount FROM entry WHERE account = ?")
 	assert.Contains(b.T, tab.Text("h1"), slow.Name)
 
 	slow.Query("CREATE INDEX ON entry (account)")

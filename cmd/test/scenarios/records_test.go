@@ -235,6 +235,7 @@ func traceToTheSlowShard(b *testbed.Bed, dba testbed.User) {
 	tab := browser.NewTab(b.T)
 	tab.Open(startUI(b, dba))
 	tab.Click("nav a", "Records")
+	tab.Click("summary", "More filters")
 	tab.Await(`one("[name=trace]").value = "` + trace + `"`)
 	tab.Click(".search button", "Search")
 	tab.Await(`one(".layers h2", "were in ` + slow.Name + `")`)

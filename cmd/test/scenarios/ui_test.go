@@ -91,12 +91,12 @@ func TestUILeadsToAPastBlocker(t *testing.T) {
 		require.Regexp(t, `(?s)Statements (2[5-9]|[3-5]\d).*Transactions.*Applications.*Users.*Clients`, tab.Text(".tabs"))
 
 		tab.Click(".tables a", "update pgbench_branches set bbalance = bbalance")
-		require.Contains(t, tab.Text(".statement"), "where bid = ?")
+		require.Contains(t, tab.Text(".statement"), "WHERE bid = ?")
 		require.Regexp(t, `[5-9]\d(\.\d)?% asleep|100% asleep`, tab.Text(".waits"))
 
 		for _, path := range []string{"?namespace=payroll", "instances/payroll/salaries-0"} {
 			tab.Open(address + path)
-			require.Contains(t, tab.Text("main"), "No access to this namespace")
+			require.Contains(t, tab.Text("main"), "mooring-diagnose with a RoleBinding in payroll")
 			require.NotContains(t, tab.Text("main"), "salaries")
 		}
 

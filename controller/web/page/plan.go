@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/agent/sql/sqlformat"
 )
 
 // plans renders a statement's plans, its index advice and its tables. They are those of now, whatever the period.
@@ -112,7 +113,7 @@ func (v view) indexAdvice(a *agentpb.IndexAdvice) g.Node {
 		return g.If(len(all) > 0, t.draw())
 	}
 	return g.Group{
-		sqlBlock(a.GetDdl()),
+		commandBlock(sqlformat.Format(a.GetDdl())),
 		note(sentence(a.Verdict()) + " This DDL does not block writes. Mooring creates no index."),
 		list("Statements that it helps", a.GetHelps()), list("Writes that pay for it", a.GetWrites()),
 		g.If(len(a.GetWrites()) == 0, note("No write that would maintain it is among the tracked statements.")),

@@ -46,7 +46,7 @@ func TestInspect(t *testing.T) {
 	require.True(t, last.Spec.AllNamespaces && last.Namespace == "mooring-system")
 
 	page := run("inspect -o html", 0)
-	require.Regexp(t, `(?s)^<!doctype html>.*shop/cache-0.*1 failed.*&lt;script&gt;.*set them.*weight 5.*</html>$`, page)
+	require.Regexp(t, `(?s)^<!doctype html>.*1 failed.*&lt;script&gt;.*set them.*weight 5.*shop/cache-0.*</html>$`, page)
 	require.NotRegexp(t, `<script|<link|src=`, page)
 
 	run("inspect --fail-below 101", 2)
@@ -84,7 +84,7 @@ func TestAudit(t *testing.T) {
 	require.Regexp(t, `(?s)shop/orders +100 +40 +durability.*- fsync: is off\n +Fix: ALTER SYSTEM\n.*is off; exempt: ZFS.*to off \(on orders-1\)`,
 		run("inspect --audit --fail-below 41", 1))
 	require.Equal(t, []bool{true, false}, []bool{specs[0].Refresh, specs[1].Refresh}, "it reads once, and then waits")
-	require.Regexp(t, `(?s)Audit: 40 of 100.*ALTER SYSTEM.*exempt: ZFS.*on to off`, run("inspect --audit --cached --since 24h -o html", 0))
+	require.Regexp(t, `(?s)audit 40 of 100.*ALTER SYSTEM.*exempt: ZFS.*on to off`, run("inspect --audit --cached --since 24h -o html", 0))
 	require.True(t, len(specs) == 1 && specs[0].ChangesSince != nil)
 	run("inspect --audit -A", 0)
 	require.False(t, specs[0].Refresh)
