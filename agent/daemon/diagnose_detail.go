@@ -38,7 +38,7 @@ func detailReply(h trend.History, page explain.Page, digest string) *agentpb.Dia
 			return own.Active(), known
 		})
 		if d.Timed() > 0 {
-			load.P99 = durationpb.New(d.P99)
+			load.P99 = quantileToPB(d.P99, d.Counts)
 		}
 		if !sum.ErrorsUnknown() {
 			load.ErrorsPerSecond = new(sum.Rate(d.Errors))

@@ -33,6 +33,21 @@ func TestDetailHasTrendsAndTheCPULimit(t *testing.T) {
 	require.EqualValues(t, 1000, r.Steps[0].CpuLimitMillicores)
 }
 
+func TestThePercentileOfOneCallIsNotLongerThanThatCall(t *testing.T) {
+	const bucketEnd = 1180 * time.Millisecond
+	one := trend.Counts{Calls: 1, Busy: time.Second}
+	step := trend.Summary{
+		Start: diagnosisStart, Length: trend.Step, Statements: true, Total: one, P99: bucketEnd,
+		Digests: []trend.DigestSummary{{ID: "d", Counts: one, P99: bucketEnd}},
+	}
+
+	for _, digest := range []string{"", "d"} {
+		r := detailReply(trend.History{Points: []trend.Summary{step}}, explain.Page{From: step.Start, To: step.End()}, digest)
+		require.Equal(t, time.Second, r.Digests[0].P99.AsDuration())
+		require.Equal(t, time.Second, r.Steps[0].P99.AsDuration())
+	}
+}
+
 func TestAStatementOutsideTheHeaviestIsUnknown(t *testing.T) {
 	blocked := trend.DigestSummary{ID: "d", Load: &state.TimeSplit{Asleep: 2 * trend.Step}}
 	blocked.Unfinished = 2 * trend.Step

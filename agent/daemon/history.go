@@ -118,10 +118,19 @@ func stepsToPB(all []trend.Summary, since, until time.Time) (steps []*agentpb.Hi
 	return steps
 }
 
+// quantileToPB limits an estimate from a histogram's bucket to the time of all calls, which none of them can exceed.
+func quantileToPB(estimate time.Duration, calls trend.Counts) *durationpb.Duration {
+	if calls.Busy > 0 {
+		estimate = min(estimate, calls.Busy)
+	}
+	return durationpb.New(estimate)
+}
+
 func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 	s := &agentpb.HistoryStep{
 		Start: timeToPB(p.Start), Length: durationpb.New(p.Length), Statements: p.Statements, Calls: p.Total.Calls, Errors: p.Total.Errors,
-		P50: durationpb.New(p.P50), P99: durationpb.New(p.P99), Connections: int32(p.Connections), Restarts: int32(p.Restarts), OomKills: p.OOMKills,
+		P50: quantileToPB(p.P50, p.Total), P99: quantileToPB(p.P99, p.Total),
+		Connections: int32(p.Connections), Restarts: int32(p.Restarts), OomKills: p.OOMKills,
 		ErrorCodes: map[string]uint64{}, Waits: waitsToPB(p.Waits), Unread: unreadToPB(p.Unread),
 	}
 	s.PeerTraffic, s.OldestRunning = peerTrafficToPB(p.PeerTraffic), durationpb.New(p.OldestAtWork)
@@ -187,7 +196,7 @@ func loadToPB(p *trend.Summary) *agentpb.Load {
 			l.ErrorsPerSecond = new(p.Rate(p.Total.Errors))
 		}
 		if p.Total.Calls > 0 {
-			l.P99 = durationpb.New(p.P99)
+			l.P99 = quantileToPB(p.P99, p.Total)
 		}
 	}
 	if p.Replication.Known {
