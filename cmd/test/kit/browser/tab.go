@@ -96,6 +96,32 @@ func (tab *Tab) Resize(width, height int) {
 	tab.send("Emulation.setDeviceMetricsOverride", params{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false})
 }
 
+// SetDark selects the color scheme that the user prefers.
+func (tab *Tab) SetDark(dark bool) {
+	scheme := "light"
+	if dark {
+		scheme = "dark"
+	}
+	tab.send("Emulation.setEmulatedMedia", params{"features": []params{{"name": "prefers-color-scheme", "value": scheme}}})
+}
+
+// Fill replaces the text of a field.
+func (tab *Tab) Fill(selector, text string) {
+	tab.t.Helper()
+	tab.Click(selector, "")
+	tab.Await(fmt.Sprintf("one(%q).select() ?? true", selector))
+	tab.send("Input.insertText", params{"text": text})
+}
+
+// Clipboard returns the text that the page has copied.
+func (tab *Tab) Clipboard() string {
+	tab.t.Helper()
+	tab.send("Browser.grantPermissions", params{"permissions": []string{"clipboardReadWrite", "clipboardSanitizedWrite"}})
+	tab.send("Emulation.setFocusEmulationEnabled", params{"enabled": true})
+	tab.Await("(window.copied = '', navigator.clipboard.readText().then(text => { window.copied = text }))")
+	return tab.Await("window.copied")
+}
+
 // Open loads a URL.
 func (tab *Tab) Open(url string) {
 	tab.t.Helper()
