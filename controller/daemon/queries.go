@@ -42,6 +42,7 @@ func (c *Controller) registerDiagnosis() {
 		Agents:    c.fleet,
 		Inventory: c.r.Inventory,
 		Liveness:  c.r.Liveness,
+		Gateways:  &diagnosis.GatewayComparer{Service: service},
 	}
 	for _, t := range []v1alpha1.QueryType{v1alpha1.QueryFleet, v1alpha1.QueryNodes, v1alpha1.QueryPeriod, v1alpha1.QueryDatabase} {
 		c.r.Queries[t] = c.pages.Answer

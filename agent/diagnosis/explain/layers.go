@@ -90,6 +90,32 @@ func CompareLinkedLayers(members []Member, declared map[string][]string) *agentp
 	return l
 }
 
+// SlowGateways returns the ongoing problems of kind KindGateway, by the name of the gateway.
+func SlowGateways(members []Member, declared map[string][]string) map[string]*agentpb.Finding {
+	slow := map[string]*agentpb.Finding{}
+	for i, gateway := range members {
+		if !state.Engine(gateway.History.GetEngine()).Gateway() {
+			continue
+		}
+
+		selection := slices.Clone(members)
+		for j := range selection {
+			selection[j].Selected = j == i || gateway.Database != "" && selection[j].Database == gateway.Database
+		}
+		all := link(selection, declared)
+		own := all[i]
+		nodes := slices.DeleteFunc(connected(all), func(m *linked) bool { return m.gateway() || m.History == nil })
+
+		for _, f := range own.gatewayFindings(nodes) {
+			isProblem := f.GetSeverity() == agentpb.HealthWarning || f.GetSeverity() == agentpb.HealthCritical
+			if f.GetKind() == KindGateway && f.Open() && isProblem {
+				slow[gateway.Name] = f
+			}
+		}
+	}
+	return slow
+}
+
 // LayersText formats a comparison without its findings. It returns "" for nil.
 func LayersText(l *agentpb.Layers) string { return wording.LayersText(l) }
 

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -23,6 +26,13 @@ import (
 	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
+const (
+	// maxComparisons is the number of namespaces whose gateways are compared at a time.
+	maxComparisons = 16
+	// comparisonTime is how long a request starts further ones. Those that have ended cost the next request nothing.
+	comparisonTime = 2 * time.Second
+)
+
 // Reader collects the data of the fleet and instance pages, for the Server and for kubectl mooring ui. Callers
 // authorize the user.
 type Reader struct {
@@ -30,6 +40,7 @@ type Reader struct {
 	Agents    Agents
 	Inventory *inventory.Inventory
 	Liveness  Liveness
+	Gateways  *diagnosis.GatewayComparer
 	// skip, if set, saves the work for the policies of a namespace.
 	skip func(namespace string) bool
 }
@@ -72,9 +83,49 @@ func (r Reader) period(ctx context.Context, namespace string, spec v1alpha1.Diag
 	return p, err
 }
 
-// fleet is instances with what only a comparison of several finds.
+// fleet is instances with what only a comparison of gateways and data nodes shows.
 func (r Reader) fleet(ctx context.Context, namespace string) ([]page.Instance, error) {
-	return r.instances(ctx, namespace, "")
+	all, err := r.instances(ctx, namespace, "")
+	if err != nil {
+		return nil, err
+	}
+
+	byNamespace := map[string][]*page.Instance{}
+	for i := range all {
+		x := &all[i]
+		if x.Gateway && (r.skip == nil || !r.skip(x.Namespace)) {
+			byNamespace[x.Namespace] = append(byNamespace[x.Namespace], x)
+		}
+	}
+
+	namespaces := slices.Collect(maps.Keys(byNamespace))
+	deadline := time.Now().Add(comparisonTime)
+	kube.ParallelizeUpTo(maxComparisons, len(namespaces), func(i int) {
+		if time.Now().After(deadline) {
+			return
+		}
+
+		compared := r.Gateways.Of(ctx, namespaces[i])
+		for _, x := range byNamespace[namespaces[i]] {
+			addComparison(x, compared[x.Pod])
+		}
+	})
+	return all, nil
+}
+
+// addComparison keeps a problem of the gateway's own that is at least as severe.
+func addComparison(x *page.Instance, compared diagnosis.GatewayHealth) {
+	x.Database = cmp.Or(x.Database, compared.Database)
+
+	slow := compared.Slow
+	if slow == nil || x.Trouble != "" && query.CompareHealth(x.Health, slow.GetSeverity()) <= 0 {
+		return
+	}
+	x.Health = slow.GetSeverity()
+	x.Trouble = slow.GetTitle()
+	x.Kind = slow.GetKind()
+	x.Finding = true
+	x.Missing = ""
 }
 
 // instances lists the servers with and without a policy. An empty namespace or pod selects all.

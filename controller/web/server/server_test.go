@@ -29,6 +29,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/policy"
+	"github.com/mooring-dev/mooring/controller/queries/diagnosis"
 	"github.com/mooring-dev/mooring/controller/queries/responder"
 )
 
@@ -45,10 +46,13 @@ type site struct {
 	leader  string
 }
 
-// fakeAgents report a fixed status and have no measurements.
+// fakeAgents report a fixed status.
 type fakeAgents struct {
 	mu    sync.Mutex
 	nodes map[string]*agentpb.StatusReply
+	// histories are by instance, and historyReads counts their requests.
+	histories    map[string]*agentpb.HistoryReply
+	historyReads int
 }
 
 func (a *fakeAgents) Status(node string) (fleet.Status, error) {
@@ -57,8 +61,15 @@ func (a *fakeAgents) Status(node string) (fleet.Status, error) {
 	return fleet.Status{Reply: proto.Clone(a.nodes[node]).(*agentpb.StatusReply)}, nil
 }
 
-func (*fakeAgents) History(context.Context, string, *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-	return nil, errors.New("no measurements")
+func (a *fakeAgents) History(_ context.Context, _ string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	a.historyReads++
+	if a.histories[r.Instance] == nil {
+		return nil, errors.New("no measurements")
+	}
+	return a.histories[r.Instance], nil
 }
 
 func (a *fakeAgents) Count() map[string]int { return map[string]int{"connected": len(a.nodes)} }
@@ -99,6 +110,7 @@ func newSite(t *testing.T) *site {
 	now := func() time.Time { return s.clock }
 	inv := inventory.New(s.kube, s.agents, inventory.AgentLocation{Namespace: "mooring-system", Selector: labels.Everything()})
 	reader := Reader{Kube: s.kube, Agents: s.agents, Inventory: inv, Liveness: policy.NewLiveness(nil, inv, now)}
+	reader.Gateways = &diagnosis.GatewayComparer{Service: reader.diagnosis()}
 	s.web = &Server{
 		reader: reader,
 		Queries: map[v1alpha1.QueryType]responder.Handler{
