@@ -10,77 +10,122 @@ import (
 // Lag is a replica that serves old data.
 type Lag struct {
 	Symptom
-	// Unheard is true if only the missing heartbeats show it. A replica that receives nothing reports no lag.
-	Unheard bool
-	// Keeper is who holds back the replay, or nil. Otherwise Lacks is the resource that the replica waits for, if any.
-	Keeper *state.Holder
-	Lacks  Account
+	// HeartbeatsMissing is true if nothing else shows the lag. A replica that receives nothing reports none.
+	HeartbeatsMissing bool
+	// Blocker is what holds back the replay, or nil.
+	Blocker *state.Holder
+	// Bottleneck is the resource that the replica waits for, if it has no Blocker.
+	Bottleneck Account
 	// Applier is the oldest thread that the server has reported to be applying changes, or nil.
 	Applier *state.Holder
-	// Works is true if the replica uses more CPU time outside statements, and Busy if that is known to be its applier.
-	// Scans is true if the applier examines many more rows than usual.
-	Works, Busy, Scans bool
+	// BackgroundLoad is true if the replica uses more CPU time than usual outside statements.
+	BackgroundLoad bool
+	// ApplierBusy is true if the added work is known to be the applier's.
+	ApplierBusy bool
+	// ApplierScans is true if the applier examines many more rows than usual.
+	ApplierScans bool
 }
 
 // FindLag finds a Lag.
 func FindLag(v *period.View) *Lag {
-	c := v.Episode(func(s *period.Step) bool {
+	episode := v.Episode(func(s *period.Step) bool {
 		return s.Replication.Stopped || max(s.Replication.Delay, s.Replication.Silence) >= threshold.ReplicaLate.Time()
 	})
-	if c == nil {
+	if episode == nil {
 		return nil
 	}
-	r := c.End().Replication
-	l := &Lag{Symptom: Symptom{Comparison: c, Kind: KindReplication, Advice: advice.CheckReplica}}
-	l.Loss.Exposed = period.Share(r.Delay, r.Delay+threshold.ReplicaCritical.Time())
-	l.Keeper = c.End().Sessions.Holder(state.HeldReplay)
-	switch {
-	case l.Keeper != nil && l.Keeper.Kind == state.HolderDelay:
-		l.Loss = period.Loss{}
-	case l.Keeper != nil && l.Keeper.Kind == state.HolderSession:
-		l.Holder, l.Holds, l.Advice = bySession, all(Transaction, Statement), advice.ReleaseReplay
-		l.blame(l.Keeper.Session)
-	case l.Keeper != nil:
-		l.Loss, l.Advice = l.Loss.Plus(period.AtRisk(), 1), advice.ForHolder(l.Keeper)
-	case r.Stopped:
-		l.Loss.Exposed, l.Advice = 1, advice.RestartReplication
-	case r.Delay < threshold.ReplicaLate.Time():
-		l.Unheard, l.Loss, l.Advice = true, period.AtRisk(), advice.CheckHeartbeat
-	case c.Now.Interval().Throttled():
-		l.Lacks, l.Advice = CPU, raiseCPU(c.Now)
-	case lacksDisk(c.Now):
-		l.Lacks, l.Advice = Disk, advice.CheckVolume
+
+	replication := episode.End().Replication
+	l := &Lag{
+		Symptom: Symptom{Comparison: episode, Kind: KindReplication, Advice: advice.CheckReplica},
+		Blocker: episode.End().Sessions.Holder(state.HeldReplay),
 	}
-	if l.Keeper == nil && !r.Stopped && !l.Unheard {
+	l.Loss.Exposed = period.Share(replication.Delay, replication.Delay+threshold.ReplicaCritical.Time())
+
+	switch {
+	case l.Blocker != nil:
+		l.chargeBlocker()
+	case replication.Stopped:
+		l.Loss.Exposed = 1
+		l.Advice = advice.RestartReplication
+	case replication.Delay < threshold.ReplicaLate.Time():
+		l.HeartbeatsMissing = true
+		l.Loss = period.AtRisk()
+		l.Advice = advice.CheckHeartbeat
+	default:
+		l.findBottleneck()
 		l.findApplier()
 	}
+
 	return l
+}
+
+func (l *Lag) chargeBlocker() {
+	switch l.Blocker.Kind {
+	case state.HolderDelay:
+		l.Loss = period.Loss{} // the delay is configured
+	case state.HolderSession:
+		l.Holder = bySession
+		l.Holds = all(Transaction, Statement)
+		l.Advice = advice.ReleaseReplay
+		l.blame(l.Blocker.Session)
+	default:
+		l.Loss = l.Loss.Plus(period.AtRisk(), 1)
+		l.Advice = advice.ForHolder(l.Blocker)
+	}
+}
+
+func (l *Lag) findBottleneck() {
+	switch {
+	case l.Now.Interval().Throttled():
+		l.Bottleneck = CPU
+		l.Advice = raiseCPU(l.Now)
+	case lacksDisk(l.Now):
+		l.Bottleneck = Disk
+		l.Advice = advice.CheckVolume
+	}
 }
 
 // findApplier makes the lag the holder of the replica's added work outside statements. Limiting that work, as the
 // advice for background work says, would add to the lag.
 func (l *Lag) findApplier() {
-	cores := BackgroundCores(l.Now)
-	least := max(threshold.HeavyLoad.Value(), threshold.BusyFactor.Value()*l.Norm.Of(BackgroundCores))
 	l.Applier = l.End().Sessions.Holder(state.HeldApplier)
-	l.Works = l.Now.Statements && cores >= least
-	rows := RowsReadRate(l.Now)
-	many := rows >= max(threshold.ScannedRows.Value(), threshold.SlowFactor.Value()*l.Norm.Of(RowsReadRate))
+
+	busyCores := max(threshold.HeavyLoad.Value(), threshold.BusyFactor.Value()*l.Norm.Of(BackgroundCores))
+	l.BackgroundLoad = l.Now.Statements && BackgroundCores(l.Now) >= busyCores
+
 	if len(l.Now.Sessions.Tasks) > 0 {
 		return // the work may be that of a backup
 	}
-	// The server does not say who has examined the rows. A statement that did would use the CPU itself.
-	l.Scans = many && (l.Works && cores > StatementCores(l.Now) || !l.Now.Statements && l.Applier != nil)
-	l.Busy = l.Scans || l.Works && l.Applier != nil
-	if l.Works || l.Busy {
-		l.Holder, l.Holds = byBackground, all(Background)
+
+	l.ApplierScans = l.scansOutsideStatements()
+	l.ApplierBusy = l.ApplierScans || l.BackgroundLoad && l.Applier != nil
+
+	if l.BackgroundLoad || l.ApplierBusy {
+		l.Holder = byBackground
+		l.Holds = all(Background)
 	}
-	if l.Busy && l.Lacks == "" {
+
+	switch {
+	case l.ApplierScans:
+		l.Advice = advice.IndexAppliedTable
+	case l.ApplierBusy && l.Bottleneck == "":
 		l.Advice = advice.RelieveApplier
 	}
-	if l.Scans {
-		l.Advice = advice.IndexAppliedTable
+}
+
+// scansOutsideStatements infers who has examined the rows, because the server does not say. A statement that did would
+// use the CPU itself.
+func (l *Lag) scansOutsideStatements() bool {
+	manyRows := max(threshold.ScannedRows.Value(), threshold.SlowFactor.Value()*l.Norm.Of(RowsReadRate))
+	if RowsReadRate(l.Now) < manyRows {
+		return false
 	}
+
+	if !l.Now.Statements {
+		return l.Applier != nil
+	}
+	return l.BackgroundLoad && BackgroundCores(l.Now) > StatementCores(l.Now)
 }
 
 // BackgroundCores is the number of CPUs that the instance uses outside statements.

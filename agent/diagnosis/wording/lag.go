@@ -17,18 +17,18 @@ func Lag(t *Text, s *symptom.Lag) {
 	switch {
 	case r.Stopped:
 		t.stopped(r.StopReason)
-	case s.Unheard:
+	case s.HeartbeatsMissing:
 		t.say("replication may be %s behind: no heartbeat received", units.Duration(r.Silence))
 		t.fact("the latest heartbeat is %s overdue, but the server does not report this lag", units.Duration(r.Silence))
 	default:
-		t.say("replication is %s behind%s", units.Duration(r.Delay), lagReasons[s.Lacks])
+		t.say("replication is %s behind%s", units.Duration(r.Delay), lagReasons[s.Bottleneck])
 		t.fact("%s at the last check, %s when the lag started", units.Duration(r.Delay), units.Duration(s.Steps()[0].Replication.Delay))
 		t.applier(s)
 	}
-	if s.Keeper != nil {
-		t.say(", because %s", holderText(s.Keeper, false))
-		t.keeper(s.Keeper)
-	} else if !r.Stopped && !s.Busy {
+	if s.Blocker != nil {
+		t.say(", because %s", holderText(s.Blocker, false))
+		t.keeper(s.Blocker)
+	} else if !r.Stopped && !s.ApplierBusy {
 		t.possibleBlocker(s.End())
 	}
 	if r.Bytes > 0 {
@@ -53,15 +53,15 @@ func (t *Text) stopped(reason string) {
 // applier adds what is known about the work that applies the changes.
 func (t *Text) applier(s *symptom.Lag) {
 	switch {
-	case s.Scans:
+	case s.ApplierScans:
 		t.say(", because its applier is busy and examines %s rows per second", units.Digits(symptom.RowsReadRate(s.Now)))
-	case s.Busy && s.Lacks == "":
+	case s.ApplierBusy && s.Bottleneck == "":
 		t.say(", because its applier is busy")
-	case s.Works && s.Lacks == "":
+	case s.BackgroundLoad && s.Bottleneck == "":
 		t.say(", while the replica is busy outside statements")
 		t.tasks(s.Comparison)
 	}
-	if s.Works {
+	if s.BackgroundLoad {
 		t.fact("work outside statements, which includes applying changes, uses %s, normally %s",
 			Cores(symptom.BackgroundCores(s.Now)), Cores(s.Norm.Of(symptom.BackgroundCores)))
 	}
