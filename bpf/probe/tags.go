@@ -12,7 +12,7 @@ import (
 
 // TagForm says where a comment has business tags. One of its fields is set.
 type TagForm struct {
-	// Key is that of key='value' or key=value in a comment before or after the statement.
+	// Key is that of key='value', key=value or Rails' key:value in a comment before or after the statement.
 	Key string
 	// Leading is the form of a comment before the statement: text with tags as {NAME}, and other fields as {}.
 	Leading string
@@ -42,12 +42,19 @@ type tagPattern struct {
 	form     TagForm
 	elements string
 	names    []string
+	// trailingOnly is true for a pattern that is not read before the statement.
+	trailingOnly bool
 }
 
-func (f TagForm) patterns() []tagPattern {
+// patterns includes Rails' form after the statement, where Rails puts it by default. With railsLeads, it can also come before.
+func (f TagForm) patterns(railsLeads bool) []tagPattern {
 	if f.Key != "" {
 		names := []string{f.Key}
-		return []tagPattern{{f, f.Key + "='" + string(quotedField) + "'", names}, {f, f.Key + "=" + string(bareField), names}}
+		return []tagPattern{
+			{form: f, elements: f.Key + "='" + string(quotedField) + "'", names: names},
+			{form: f, elements: f.Key + "=" + string(bareField), names: names},
+			{form: f, elements: f.Key + ":" + string(bareField), names: names, trailingOnly: !railsLeads},
+		}
 	}
 	p := tagPattern{form: f, elements: string(anyBlanks)}
 	for rest := strings.TrimSpace(f.Leading); rest != ""; {
@@ -63,6 +70,15 @@ func (f TagForm) patterns() []tagPattern {
 		}
 	}
 	return []tagPattern{p}
+}
+
+// canStart reports whether the pattern is tried at a border. leading is true in a comment before the statement, and
+// first at the start of a comment.
+func (p *tagPattern) canStart(leading, first bool) bool {
+	if p.form.Key == "" {
+		return leading && first
+	}
+	return !leading || !p.trailingOnly
 }
 
 // inField reports whether a byte continues the field or the blanks at the start of elements. Like the automaton, it
@@ -87,9 +103,9 @@ type automaton struct {
 }
 
 // starting returns the patterns that can start at a border, with their bytes as the automaton sees them.
-func (a *automaton) starting(leading bool) (all []string) {
+func (a *automaton) starting(leading, first bool) (all []string) {
 	for _, p := range a.patterns {
-		if p.form.Key != "" || leading {
+		if p.canStart(leading, first) {
 			all = append(all, strings.Map(func(r rune) rune {
 				if r <= anyBlanks {
 					return r
@@ -107,9 +123,9 @@ func (a *automaton) step(s shapeState, b byte) shapeStep {
 	var active []string
 	switch step.next.token {
 	case atCommentStart:
-		active = a.starting(step.next.context == inStart)
+		active = a.starting(step.next.context == inStart, true)
 	case atCommentVendor, inComment, inCommentStar, inCommentSlash:
-		active, step.keep = a.advance(s.tags, b)
+		active, step.keep = a.advance(s.tags, b, step.next.context == inStart)
 		if step.keep && b == '/' {
 			step.marker = markCode // otherwise the hash could not tell it from the end of the comment
 		}
@@ -120,7 +136,7 @@ func (a *automaton) step(s shapeState, b byte) shapeStep {
 }
 
 // advance returns what remains of each pattern after a byte, and whether the byte belongs in the hash.
-func (a *automaton) advance(tags string, b byte) (active []string, keep bool) {
+func (a *automaton) advance(tags string, b byte, leading bool) (active []string, keep bool) {
 	quoted := false
 	for rest := range strings.SplitSeq(tags, patternEnd) {
 		for rest != "" && rest[0] <= anyBlanks && !inField(rest, b) {
@@ -140,7 +156,7 @@ func (a *automaton) advance(tags string, b byte) (active []string, keep bool) {
 		}
 	}
 	if isTagBorder(b) && !quoted {
-		active = append(active, a.starting(false)...)
+		active = append(active, a.starting(leading, false)...)
 	}
 	return active, keep
 }
@@ -200,10 +216,10 @@ func (a *automaton) tagsOf(comment []byte, leading bool) (tags []Tag) {
 	if isCode := bytes.IndexAny(comment, "+!") == 0 || bytes.IndexByte(comment, '!') == 1; isCode {
 		return nil
 	}
-	for len(comment) > 0 {
+	for first := true; len(comment) > 0; first = false {
 		next := comment
 		for i := range a.patterns {
-			if p := &a.patterns[i]; p.form.Key != "" || leading {
+			if p := &a.patterns[i]; p.canStart(leading, first) {
 				found, rest := p.match(comment)
 
 				tags = append(tags, found...)
@@ -216,16 +232,26 @@ func (a *automaton) tagsOf(comment []byte, leading bool) (tags []Tag) {
 		if border < 0 {
 			break
 		}
-		comment, leading = next[border+1:], false
+		comment = next[border+1:]
 	}
 	return tags
 }
 
 // newAutomaton returns nil if the forms need more states than the table has.
 func newAutomaton(forms []TagForm) *automaton {
+	a := buildAutomaton(forms, true)
+	if a != nil {
+		return a
+	}
+
+	// A colon does not end the field of a leading form, so both forms together need many more states.
+	return buildAutomaton(forms, false)
+}
+
+func buildAutomaton(forms []TagForm, railsLeads bool) *automaton {
 	a := &automaton{}
 	for _, f := range forms {
-		a.patterns = append(a.patterns, f.patterns()...)
+		a.patterns = append(a.patterns, f.patterns(railsLeads)...)
 	}
 	// The states keep their rows, and so texts without tags keep their hashes.
 	_, states := baseShapes()

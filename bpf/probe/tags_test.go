@@ -28,15 +28,16 @@ func TestTagsInComments(t *testing.T) {
 	a := newAutomaton(testForms)
 	for text, want := range map[string]string{
 		"select 1 /*action='a b',other='x',route='%2Fpay%2F**'*/;\x00\x00\x01": "action=a b;route=%2Fpay%2F**",
-		"/* route=pay */ select 1":                         "route=pay",
-		" /* core|2027-01-04T10:00|转账 */ select 1":         "system=core;code=转账",
-		"/*core|1|TX1*/ select 1 /*route='a'*/ /*other*/":  "system=core;code=TX1;route=a",
-		"select 1 /* core|1|TX1 */":                        "",
-		"select 1 /*reroute='a',route=''*/":                "",
-		"select '/* route=secret */'":                      "",
-		"select '/* route=secret ' -- */":                  "",
-		"select 1 /*!50000 , route='secret' */":            "",
-		"update t /* route=x */ set a = '/* route=secret'": "",
+		"select 1 /*application:Shop,route:Admin::Pay,action:show*/":           "route=Admin::Pay;action=show",
+		"/* route=pay */ select 1":                                             "route=pay",
+		" /* core|2027-01-04T10:00|转账 */ select 1":                             "system=core;code=转账",
+		"/*core|1|TX1*/ select 1 /*route='a'*/ /*other*/":                      "system=core;code=TX1;route=a",
+		"select 1 /* core|1|TX1 */":                                            "",
+		"select 1 /*reroute='a',route=''*/":                                    "",
+		"select '/* route=secret */'":                                          "",
+		"select '/* route=secret ' -- */":                                      "",
+		"select 1 /*!50000 , route='secret' */":                                "",
+		"update t /* route=x */ set a = '/* route=secret'":                     "",
 	} {
 		assert.Equal(t, want, describeTags(a, text), text)
 	}
@@ -68,14 +69,21 @@ func TestOnlyTagsChangeAHash(t *testing.T) {
 		assert.Equal(t, hash("select 1 /*route='a',traceparent='00-1a'*/"), hash("select 2 /*route='a',traceparent='00-ac'*/"))
 		assert.Equal(t, hash("/* core|17|TX1 */ select 1"), hash("/* core|18a|TX1 */ select 2"))
 		assert.NotEqual(t, hash("select 1 /*route='v1'*/"), hash("select 1 /*route='v2'*/"))
+		assert.NotEqual(t, hash("select 1 /*route:a,line:1*/"), hash("select 1 /*route:b,line:1*/"))
+		assert.Equal(t, hash("select 1 /*route:a,line:x*/"), hash("select 1 /*route:a,line:y*/"))
 		assert.NotEqual(t, hash("select 1 /*route='a'*/"), hash("select 1 /*action='a'*/"))
 		assert.NotEqual(t, hash("/*route='a/ delete from t /*/"), hash("/*route='a*/ delete from t /*/"))
 	}
 }
 
 func TestRandomTextsOfOneHashHaveTheSameTags(t *testing.T) {
-	a := newAutomaton(testForms)
-	parts := []string{"route='a'", "route='b c'", "route=g", "route=w", "action='/*'", "action='/'", "x='1'", ",", " ", "|", "~", "7", "k", "*/ drop /*"}
+	for _, railsLeads := range []bool{true, false} {
+		checkRandomTags(t, buildAutomaton(testForms, railsLeads))
+	}
+}
+
+func checkRandomTags(t *testing.T, a *automaton) {
+	parts := []string{"route:p", "route:q", "route='a'", "route='b c'", "route=g", "route=w", "action='/*'", "action='/'", "x='1'", ",", " ", "|", "~", "7", "k", "*/ drop /*"}
 	first, shared, r := map[uint64]string{}, 0, rand.New(rand.NewPCG(1, 2))
 	comment := func() string {
 		text := "/*"
@@ -85,7 +93,7 @@ func TestRandomTextsOfOneHashHaveTheSameTags(t *testing.T) {
 		return text + "*/"
 	}
 	for range 50_000 {
-		text := []string{comment() + " select 1", "select `表` " + comment(), "select 1 " + comment()}[r.IntN(3)]
+		text := []string{comment() + " select 1", "select `表` " + comment(), "select 1 " + comment(), "select 1; " + comment()}[r.IntN(4)]
 		hash := a.table.sqlShape([]byte(text), false)
 		if other, seen := first[hash]; !seen {
 			first[hash] = text
