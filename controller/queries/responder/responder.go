@@ -28,14 +28,10 @@ const (
 	// lifetime is when a query is deleted if its client has not done so.
 	lifetime      = time.Minute
 	retryInterval = 2 * time.Second
-	// maxHandlers limits the memory for replies. A handler shares half of the pause, so all replies together
-	// stay below 512 KiB per second.
+	// maxHandlers limits the memory for the work on replies.
 	maxHandlers = 8
-	// A query occupies one slot of its namespace, and keeps it for a pause that grows with the reply. This limits
-	// each namespace to 8 replies and 128 KiB per second, which protects etcd and the other namespaces.
+	// namespaceSlots keeps one namespace from occupying all handlers.
 	namespaceSlots = 4
-	minPause       = 500 * time.Millisecond
-	pausePerByte   = time.Second / (32 << 10)
 )
 
 // Handler returns the reply for a user with access to the namespace, or to all if that is empty. The user also sees
@@ -78,7 +74,8 @@ func (r *Responder) watch(ctx context.Context) error {
 		return err
 	}
 	context.AfterFunc(ctx, w.Stop)
-	handlers, slots := make(semaphore, maxHandlers), map[string]semaphore{}
+
+	shares := newShares()
 	serving := map[types.NamespacedName]context.CancelFunc{}
 	for event := range w.ResultChan() {
 		o, ok := event.Object.(client.Object)
@@ -91,23 +88,11 @@ func (r *Responder) watch(ctx context.Context) error {
 			stop()
 			delete(serving, name)
 		case event.Type == watch.Added:
-			if slots[name.Namespace] == nil {
-				slots[name.Namespace] = make(semaphore, namespaceSlots)
-			}
-			slot := slots[name.Namespace]
+			share := shares.of(name.Namespace)
 			exists, stop := context.WithCancel(ctx)
 			serving[name] = stop
 			wg.Go(func() { r.expire(exists, name) })
-			wg.Go(func() {
-				slot.do(exists, func() {
-					var pause time.Duration
-					handlers.do(exists, func() {
-						pause = time.Duration(r.answer(exists, name)) * pausePerByte
-						sleep(ctx, pause/2)
-					})
-					sleep(ctx, minPause+pause/2)
-				})
-			})
+			wg.Go(func() { share.admit(exists, func() { r.answer(exists, name, share) }) })
 		}
 	}
 	return nil
@@ -123,24 +108,34 @@ func (r *Responder) expire(ctx context.Context, name types.NamespacedName) {
 	}
 }
 
-// answer writes the status of a query, and returns the size of the reply.
-func (r *Responder) answer(ctx context.Context, name types.NamespacedName) int {
-	q := &v1alpha1.DiagnosticQuery{}
-	err := r.Client.Get(ctx, name, q)
-	if err == nil && !query.Answered(q) {
-		patch := client.MergeFrom(q.DeepCopy())
-
-		q.Status.Reply, err = r.reply(ctx, q)
-		if err != nil {
-			q.Status.Error = kube.Clip(err.Error())
-		}
-
-		err = r.Client.Status().Patch(ctx, q, patch)
-	}
+// answer writes the status of a query.
+func (r *Responder) answer(ctx context.Context, name types.NamespacedName, share *share) {
+	err := r.writeStatus(ctx, name, share)
 	if client.IgnoreNotFound(err) != nil && ctx.Err() == nil {
 		r.Log.Warn("cannot answer a query", "component", "query", "name", name.String(), "err", err)
 	}
-	return len(q.Status.Reply)
+}
+
+func (r *Responder) writeStatus(ctx context.Context, name types.NamespacedName, share *share) error {
+	q := &v1alpha1.DiagnosticQuery{}
+
+	err := r.Client.Get(ctx, name, q)
+	if err != nil || query.Answered(q) {
+		return err
+	}
+
+	patch := client.MergeFrom(q.DeepCopy())
+	share.handlers.do(ctx, func() { q.Status.Reply, err = r.reply(ctx, q) })
+	if err != nil {
+		q.Status.Error = kube.Clip(err.Error())
+	}
+
+	err = share.awaitWrite(ctx, len(q.Status.Reply))
+	if err != nil {
+		return err
+	}
+
+	return r.Client.Status().Patch(ctx, q, patch)
 }
 
 func (r *Responder) reply(ctx context.Context, q *v1alpha1.DiagnosticQuery) (sealed []byte, err error) {
@@ -167,18 +162,6 @@ func (r *Responder) reply(ctx context.Context, q *v1alpha1.DiagnosticQuery) (sea
 		return nil, err
 	}
 	return query.Seal(q.Spec.PublicKey, reply)
-}
-
-type semaphore chan struct{}
-
-// do calls f when there is capacity, unless ctx ends first.
-func (s semaphore) do(ctx context.Context, f func()) {
-	select {
-	case s <- struct{}{}:
-		defer func() { <-s }()
-		f()
-	case <-ctx.Done():
-	}
 }
 
 // sleep returns false if ctx ends first.

@@ -5,10 +5,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"log/slog"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -31,6 +33,10 @@ func handle(ctx context.Context, namespace string, s spec) (any, error) {
 		panic("secret")
 	case "hung":
 		<-ctx.Done()
+	case "large":
+		b := make([]byte, 500<<10)
+		rand.Read(b)
+		return b, nil
 	case "huge":
 		b := make([]byte, 1<<20)
 		rand.Read(b)
@@ -125,6 +131,34 @@ func TestABusyNamespaceDoesNotDelayAnother(t *testing.T) {
 		synctest.Wait()
 		start := time.Now()
 		require.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top"}, new(string)))
-		require.Less(t, time.Since(start), minPause)
+		require.Less(t, time.Since(start), 100*time.Millisecond)
+	})
+}
+
+func TestLargeRepliesAreLimitedAndDoNotDelaySmallOnes(t *testing.T) {
+	withResponder(t, func(t *testing.T, c client.Client) {
+		const replies, size = 40, 500 << 10
+
+		exported := make(chan time.Duration)
+		go func() {
+			start := time.Now()
+			for range replies {
+				assert.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top", Pod: "large"}, new([]byte)))
+			}
+			exported <- time.Since(start)
+		}()
+
+		// The export has used up its burst.
+		time.Sleep(10 * time.Second)
+
+		start := time.Now()
+		var users sync.WaitGroup
+		for range 10 {
+			users.Go(func() { assert.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top"}, new(string))) })
+		}
+		users.Wait()
+
+		require.Less(t, time.Since(start), 100*time.Millisecond)
+		require.Greater(t, <-exported, (replies*size-namespaceByteBurst)/namespaceBytes*time.Second)
 	})
 }

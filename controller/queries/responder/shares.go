@@ -1,0 +1,96 @@
+package responder
+
+import (
+	"context"
+
+	"golang.org/x/time/rate"
+)
+
+// Replies pass through etcd, so their rates are limited. The bursts let an export of 100,000 records, or a team that
+// looks at one incident, proceed without a pause.
+const (
+	namespaceReplies    = 8 // per second
+	namespaceReplyBurst = 200
+	namespaceBytes      = 128 << 10 // per second
+	namespaceByteBurst  = 16 << 20
+	// These apply to all small replies together, and separately to all large ones.
+	clusterBytes     = 256 << 10 // per second
+	clusterByteBurst = 32 << 20
+	// maxSmallReply is the size up to which a reply never waits for large ones.
+	maxSmallReply = 32 << 10
+)
+
+// shares divides the work on queries among namespaces. Only one goroutine may call its method of.
+type shares struct {
+	handlers    semaphore
+	smallBytes  *rate.Limiter
+	largeBytes  *rate.Limiter
+	byNamespace map[string]*share
+}
+
+// share is what one namespace may use.
+type share struct {
+	*shares
+	slots   semaphore
+	replies *rate.Limiter
+	// ownBytes limits the namespace's large replies.
+	ownBytes *rate.Limiter
+}
+
+func newShares() *shares {
+	return &shares{
+		handlers:    make(semaphore, maxHandlers),
+		smallBytes:  rate.NewLimiter(clusterBytes, clusterByteBurst),
+		largeBytes:  rate.NewLimiter(clusterBytes, clusterByteBurst),
+		byNamespace: map[string]*share{},
+	}
+}
+
+func (s *shares) of(namespace string) *share {
+	if s.byNamespace[namespace] == nil {
+		s.byNamespace[namespace] = &share{
+			shares:   s,
+			slots:    make(semaphore, namespaceSlots),
+			replies:  rate.NewLimiter(namespaceReplies, namespaceReplyBurst),
+			ownBytes: rate.NewLimiter(namespaceBytes, namespaceByteBurst),
+		}
+	}
+
+	return s.byNamespace[namespace]
+}
+
+// admit calls answer when the namespace may have another reply, unless ctx ends first.
+func (s *share) admit(ctx context.Context, answer func()) {
+	s.slots.do(ctx, func() {
+		err := s.replies.Wait(ctx)
+		if err == nil {
+			answer()
+		}
+	})
+}
+
+// awaitWrite waits until a reply of this size may be stored.
+func (s *share) awaitWrite(ctx context.Context, size int) error {
+	if size <= maxSmallReply {
+		return s.smallBytes.WaitN(ctx, size)
+	}
+
+	err := s.ownBytes.WaitN(ctx, size)
+	if err != nil {
+		return err
+	}
+
+	return s.largeBytes.WaitN(ctx, size)
+}
+
+type semaphore chan struct{}
+
+// do calls f when there is capacity, unless ctx ends first.
+func (s semaphore) do(ctx context.Context, f func()) {
+	select {
+	case s <- struct{}{}:
+		defer func() { <-s }()
+		f()
+	case <-ctx.Done():
+	}
+}
