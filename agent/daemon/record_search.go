@@ -67,6 +67,7 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 		Key: x.Key, Since: slices.MaxFunc([]time.Time{timeOf(r.GetSince()), notBefore}, time.Time.Compare), Until: timeOf(r.GetUntil()),
 		Running: r.GetRunning(), Slowest: r.GetSlowest(), NoText: x.NoText || r.GetNoText() && in == nil,
 		Filter: r.GetFilter(), Limit: int(min(r.GetLimit(), maxFoundRecords)), GroupBy: r.GetGroupBy(),
+		After: r.GetAfter(), Uncounted: r.GetUncounted(),
 	}
 	result := a.archive.SearchRecords(ctx, q)
 	result.Gaps = slices.DeleteFunc(result.Gaps, func(g recordstore.Gap) bool { return precedesInstance(g, x) })
@@ -105,7 +106,9 @@ func precedesInstance(g recordstore.Gap, x trend.Identity) bool {
 }
 
 func foundToPB(found recordstore.Result, x trend.Identity, node string) *agentpb.SearchRecordsReply {
-	reply, size := &agentpb.SearchRecordsReply{Matched: found.Matched, Groups: found.Groups}, 0
+	reply := &agentpb.SearchRecordsReply{Matched: found.Matched, Groups: found.Groups, More: new(found.More)}
+
+	size := 0
 	for _, rec := range found.Records {
 		rec.Node, rec.Namespace, rec.Pod, rec.Instance, rec.Engine = node, x.Owner.Namespace, x.Owner.Pod, x.ID, x.Engine
 		out := recordToPB(record.Delivery{Record: rec})
@@ -115,6 +118,7 @@ func foundToPB(found recordstore.Result, x trend.Identity, node string) *agentpb
 
 		size += proto.Size(out)
 		if size > maxFoundBytes {
+			reply.More = new(true)
 			break
 		}
 

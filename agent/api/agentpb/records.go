@@ -3,6 +3,7 @@ package agentpb
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -12,13 +13,15 @@ import (
 
 // The dimensions of SearchRecordsRequest.GroupBy. A tag's is "tag:" and its name.
 const (
-	ByKind   = "kind"
-	ByDigest = "digest"
-	ByUser   = "user"
-	ByClient = "client"
-	ByTable  = "table"
-	ByError  = "error"
-	ByRule   = "rule"
+	ByKind        = "kind"
+	ByDigest      = "digest"
+	ByUser        = "user"
+	ByClient      = "client"
+	ByDatabase    = "database"
+	ByApplication = "application"
+	ByTable       = "table"
+	ByError       = "error"
+	ByRule        = "rule"
 )
 
 // MaxDimensions limits SearchRecordsRequest.GroupBy.
@@ -29,7 +32,7 @@ const AnyRule = "*"
 
 // RecordDimensions returns those other than tags.
 func RecordDimensions() []string {
-	return []string{ByKind, ByDigest, ByUser, ByClient, ByTable, ByError, ByRule}
+	return []string{ByKind, ByDigest, ByUser, ByClient, ByDatabase, ByApplication, ByTable, ByError, ByRule}
 }
 
 // StoredKinds returns the values of RecordFilter.Kinds.
@@ -45,15 +48,17 @@ var (
 
 // CheckSearch validates a filter and its dimensions. Its errors repeat no value that could be SQL or name a person.
 func CheckSearch(f *RecordFilter, groupBy []string) error {
-	isDimension := func(by string) bool { return slices.Contains(RecordDimensions(), by) || tagDimension.MatchString(by) }
+	isUnknown := func(by string) bool { return !slices.Contains(RecordDimensions(), by) && !tagDimension.MatchString(by) }
 	_, _, isClient := ParseClient(f.GetClient())
 	switch {
 	case slices.ContainsFunc(f.GetKinds(), func(kind string) bool { return !slices.Contains(StoredKinds(), kind) }):
 		return fmt.Errorf("the kind must be one of %s", strings.Join(StoredKinds(), ", "))
-	case len(groupBy) > MaxDimensions || slices.ContainsFunc(groupBy, func(by string) bool { return !isDimension(by) }):
+	case len(groupBy) > MaxDimensions || slices.ContainsFunc(groupBy, isUnknown):
 		return fmt.Errorf("records can be grouped by up to %d of %s and tag:NAME", MaxDimensions, strings.Join(RecordDimensions(), ", "))
 	case len(slices.Compact(slices.Sorted(slices.Values(groupBy)))) < len(groupBy):
 		return errors.New("records can be grouped by each dimension only once")
+	case len(f.GetGroup()) > MaxDimensions || slices.ContainsFunc(slices.Collect(maps.Keys(f.GetGroup())), isUnknown):
+		return fmt.Errorf("a group can have up to %d of %s and tag:NAME", MaxDimensions, strings.Join(RecordDimensions(), ", "))
 	case !f.isSmall():
 		return fmt.Errorf("a filter can have up to %d kinds and tags, and %d characters in each value", maxFilterItems, maxFilterValue)
 	case !digestStart.MatchString(f.GetDigest()):
@@ -76,7 +81,8 @@ func (f *RecordFilter) isSmall() bool {
 		return false
 	}
 
-	values := []string{f.GetUser(), f.GetTable(), f.GetCode(), f.GetRule()}
+	values := []string{f.GetUser(), f.GetTable(), f.GetCode(), f.GetRule(), f.GetDatabase(), f.GetApplication()}
+	values = slices.AppendSeq(values, maps.Values(f.GetGroup()))
 	for name, value := range f.GetTags() {
 		values = append(values, name, value)
 	}

@@ -42,8 +42,13 @@ type SearchRecordsRequest struct {
 	Slowest bool `protobuf:"varint,10,opt,name=slowest,proto3" json:"slowest,omitempty"`
 	// limit is the number of records to return. It does not apply to groups.
 	Limit uint32 `protobuf:"varint,11,opt,name=limit,proto3" json:"limit,omitempty"`
-	// group_by requests groups instead of records: "kind", "digest", "user", "client", "table", "error", "rule" or "tag:NAME".
-	GroupBy       []string `protobuf:"bytes,12,rep,name=group_by,json=groupBy,proto3" json:"group_by,omitempty"`
+	// group_by requests groups instead of records: "kind", "digest", "user", "client", "database", "application", "table",
+	// "error", "rule" or "tag:NAME".
+	GroupBy []string `protobuf:"bytes,12,rep,name=group_by,json=groupBy,proto3" json:"group_by,omitempty"`
+	// after omits the records up to a position in the requested order. They still count as matched.
+	After *RecordPosition `protobuf:"bytes,13,opt,name=after,proto3" json:"after,omitempty"`
+	// uncounted lets the search read only what the returned records need. matched is then too low.
+	Uncounted     bool `protobuf:"varint,14,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -162,6 +167,83 @@ func (x *SearchRecordsRequest) GetGroupBy() []string {
 	return nil
 }
 
+func (x *SearchRecordsRequest) GetAfter() *RecordPosition {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+func (x *SearchRecordsRequest) GetUncounted() bool {
+	if x != nil {
+		return x.Uncounted
+	}
+	return false
+}
+
+// RecordPosition is a place among the sorted records of one instance.
+type RecordPosition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	End   *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=end,proto3" json:"end,omitempty"`
+	// duration applies only to a search for the slowest records.
+	Duration *durationpb.Duration `protobuf:"bytes,2,opt,name=duration,proto3" json:"duration,omitempty"`
+	// ties is how many of the records with this end and duration come before the position.
+	Ties          uint32 `protobuf:"varint,3,opt,name=ties,proto3" json:"ties,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordPosition) Reset() {
+	*x = RecordPosition{}
+	mi := &file_records_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordPosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordPosition) ProtoMessage() {}
+
+func (x *RecordPosition) ProtoReflect() protoreflect.Message {
+	mi := &file_records_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordPosition.ProtoReflect.Descriptor instead.
+func (*RecordPosition) Descriptor() ([]byte, []int) {
+	return file_records_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RecordPosition) GetEnd() *timestamppb.Timestamp {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *RecordPosition) GetDuration() *durationpb.Duration {
+	if x != nil {
+		return x.Duration
+	}
+	return nil
+}
+
+func (x *RecordPosition) GetTies() uint32 {
+	if x != nil {
+		return x.Ties
+	}
+	return 0
+}
+
 // RecordFilter selects the records that match all of its fields.
 type RecordFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -181,14 +263,18 @@ type RecordFilter struct {
 	// trace_id has 32 hexadecimal digits.
 	TraceId string `protobuf:"bytes,9,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
 	// rule is the name of an audit rule, or "*" for any.
-	Rule          string `protobuf:"bytes,10,opt,name=rule,proto3" json:"rule,omitempty"`
+	Rule        string `protobuf:"bytes,10,opt,name=rule,proto3" json:"rule,omitempty"`
+	Database    string `protobuf:"bytes,11,opt,name=database,proto3" json:"database,omitempty"`
+	Application string `protobuf:"bytes,12,opt,name=application,proto3" json:"application,omitempty"`
+	// group selects the records of one group. It has a key for each dimension, which can be empty.
+	Group         map[string]string `protobuf:"bytes,13,rep,name=group,proto3" json:"group,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordFilter) Reset() {
 	*x = RecordFilter{}
-	mi := &file_records_proto_msgTypes[1]
+	mi := &file_records_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -200,7 +286,7 @@ func (x *RecordFilter) String() string {
 func (*RecordFilter) ProtoMessage() {}
 
 func (x *RecordFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_records_proto_msgTypes[1]
+	mi := &file_records_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -213,7 +299,7 @@ func (x *RecordFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFilter.ProtoReflect.Descriptor instead.
 func (*RecordFilter) Descriptor() ([]byte, []int) {
-	return file_records_proto_rawDescGZIP(), []int{1}
+	return file_records_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RecordFilter) GetKinds() []string {
@@ -286,6 +372,27 @@ func (x *RecordFilter) GetRule() string {
 	return ""
 }
 
+func (x *RecordFilter) GetDatabase() string {
+	if x != nil {
+		return x.Database
+	}
+	return ""
+}
+
+func (x *RecordFilter) GetApplication() string {
+	if x != nil {
+		return x.Application
+	}
+	return ""
+}
+
+func (x *RecordFilter) GetGroup() map[string]string {
+	if x != nil {
+		return x.Group
+	}
+	return nil
+}
+
 type SearchRecordsReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Records []*Record              `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
@@ -299,14 +406,17 @@ type SearchRecordsReply struct {
 	// slow_threshold is the current one. It is absent if the server is not running.
 	SlowThreshold *durationpb.Duration `protobuf:"bytes,6,opt,name=slow_threshold,json=slowThreshold,proto3" json:"slow_threshold,omitempty"`
 	// no_traces is true if the statement probe cannot read trace contexts on this node.
-	NoTraces      bool `protobuf:"varint,7,opt,name=no_traces,json=noTraces,proto3" json:"no_traces,omitempty"`
+	NoTraces bool `protobuf:"varint,7,opt,name=no_traces,json=noTraces,proto3" json:"no_traces,omitempty"`
+	// more is true if further records follow. An agent of v0.8.0 does not set it, and ignores after and the filters
+	// database, application and group.
+	More          *bool `protobuf:"varint,8,opt,name=more,proto3,oneof" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchRecordsReply) Reset() {
 	*x = SearchRecordsReply{}
-	mi := &file_records_proto_msgTypes[2]
+	mi := &file_records_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -318,7 +428,7 @@ func (x *SearchRecordsReply) String() string {
 func (*SearchRecordsReply) ProtoMessage() {}
 
 func (x *SearchRecordsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_records_proto_msgTypes[2]
+	mi := &file_records_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -331,7 +441,7 @@ func (x *SearchRecordsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRecordsReply.ProtoReflect.Descriptor instead.
 func (*SearchRecordsReply) Descriptor() ([]byte, []int) {
-	return file_records_proto_rawDescGZIP(), []int{2}
+	return file_records_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SearchRecordsReply) GetRecords() []*Record {
@@ -383,6 +493,13 @@ func (x *SearchRecordsReply) GetNoTraces() bool {
 	return false
 }
 
+func (x *SearchRecordsReply) GetMore() bool {
+	if x != nil && x.More != nil {
+		return *x.More
+	}
+	return false
+}
+
 // RecordGroup sums up the records with the same keys.
 type RecordGroup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -402,7 +519,7 @@ type RecordGroup struct {
 
 func (x *RecordGroup) Reset() {
 	*x = RecordGroup{}
-	mi := &file_records_proto_msgTypes[3]
+	mi := &file_records_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +531,7 @@ func (x *RecordGroup) String() string {
 func (*RecordGroup) ProtoMessage() {}
 
 func (x *RecordGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_records_proto_msgTypes[3]
+	mi := &file_records_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,7 +544,7 @@ func (x *RecordGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordGroup.ProtoReflect.Descriptor instead.
 func (*RecordGroup) Descriptor() ([]byte, []int) {
-	return file_records_proto_rawDescGZIP(), []int{3}
+	return file_records_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RecordGroup) GetKeys() []string {
@@ -503,7 +620,7 @@ type RecordGap struct {
 
 func (x *RecordGap) Reset() {
 	*x = RecordGap{}
-	mi := &file_records_proto_msgTypes[4]
+	mi := &file_records_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +632,7 @@ func (x *RecordGap) String() string {
 func (*RecordGap) ProtoMessage() {}
 
 func (x *RecordGap) ProtoReflect() protoreflect.Message {
-	mi := &file_records_proto_msgTypes[4]
+	mi := &file_records_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +645,7 @@ func (x *RecordGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordGap.ProtoReflect.Descriptor instead.
 func (*RecordGap) Descriptor() ([]byte, []int) {
-	return file_records_proto_rawDescGZIP(), []int{4}
+	return file_records_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RecordGap) GetKind() string {
@@ -570,7 +687,7 @@ var File_records_proto protoreflect.FileDescriptor
 
 const file_records_proto_rawDesc = "" +
 	"\n" +
-	"\rrecords.proto\x12\x10mooring.agent.v1\x1a\vagent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb7\x03\n" +
+	"\rrecords.proto\x12\x10mooring.agent.v1\x1a\vagent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8d\x04\n" +
 	"\x14SearchRecordsRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x1a\n" +
@@ -585,7 +702,13 @@ const file_records_proto_rawDesc = "" +
 	"\aslowest\x18\n" +
 	" \x01(\bR\aslowest\x12\x14\n" +
 	"\x05limit\x18\v \x01(\rR\x05limit\x12\x19\n" +
-	"\bgroup_by\x18\f \x03(\tR\agroupBy\"\xf6\x02\n" +
+	"\bgroup_by\x18\f \x03(\tR\agroupBy\x126\n" +
+	"\x05after\x18\r \x01(\v2 .mooring.agent.v1.RecordPositionR\x05after\x12\x1c\n" +
+	"\tuncounted\x18\x0e \x01(\bR\tuncounted\"\x89\x01\n" +
+	"\x0eRecordPosition\x12,\n" +
+	"\x03end\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x03end\x125\n" +
+	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\x12\x12\n" +
+	"\x04ties\x18\x03 \x01(\rR\x04ties\"\xaf\x04\n" +
 	"\fRecordFilter\x12\x14\n" +
 	"\x05kinds\x18\x01 \x03(\tR\x05kinds\x12<\n" +
 	"\fmin_duration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\vminDuration\x12\x16\n" +
@@ -597,10 +720,17 @@ const file_records_proto_rawDesc = "" +
 	"\x04tags\x18\b \x03(\v2(.mooring.agent.v1.RecordFilter.TagsEntryR\x04tags\x12\x19\n" +
 	"\btrace_id\x18\t \x01(\tR\atraceId\x12\x12\n" +
 	"\x04rule\x18\n" +
-	" \x01(\tR\x04rule\x1a7\n" +
+	" \x01(\tR\x04rule\x12\x1a\n" +
+	"\bdatabase\x18\v \x01(\tR\bdatabase\x12 \n" +
+	"\vapplication\x18\f \x01(\tR\vapplication\x12?\n" +
+	"\x05group\x18\r \x03(\v2).mooring.agent.v1.RecordFilter.GroupEntryR\x05group\x1a7\n" +
 	"\tTagsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbf\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
+	"\n" +
+	"GroupEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe1\x02\n" +
 	"\x12SearchRecordsReply\x122\n" +
 	"\arecords\x18\x01 \x03(\v2\x18.mooring.agent.v1.RecordR\arecords\x125\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1d.mooring.agent.v1.RecordGroupR\x06groups\x12\x18\n" +
@@ -608,7 +738,9 @@ const file_records_proto_rawDesc = "" +
 	"\x04gaps\x18\x04 \x03(\v2\x1b.mooring.agent.v1.RecordGapR\x04gaps\x12\x14\n" +
 	"\x05notes\x18\x05 \x03(\tR\x05notes\x12@\n" +
 	"\x0eslow_threshold\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\rslowThreshold\x12\x1b\n" +
-	"\tno_traces\x18\a \x01(\bR\bnoTraces\"\xab\x02\n" +
+	"\tno_traces\x18\a \x01(\bR\bnoTraces\x12\x17\n" +
+	"\x04more\x18\b \x01(\bH\x00R\x04more\x88\x01\x01B\a\n" +
+	"\x05_more\"\xab\x02\n" +
 	"\vRecordGroup\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x16\n" +
@@ -639,42 +771,48 @@ func file_records_proto_rawDescGZIP() []byte {
 	return file_records_proto_rawDescData
 }
 
-var file_records_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_records_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_records_proto_goTypes = []any{
 	(*SearchRecordsRequest)(nil),  // 0: mooring.agent.v1.SearchRecordsRequest
-	(*RecordFilter)(nil),          // 1: mooring.agent.v1.RecordFilter
-	(*SearchRecordsReply)(nil),    // 2: mooring.agent.v1.SearchRecordsReply
-	(*RecordGroup)(nil),           // 3: mooring.agent.v1.RecordGroup
-	(*RecordGap)(nil),             // 4: mooring.agent.v1.RecordGap
-	nil,                           // 5: mooring.agent.v1.RecordFilter.TagsEntry
-	(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 7: google.protobuf.Duration
-	(*Record)(nil),                // 8: mooring.agent.v1.Record
+	(*RecordPosition)(nil),        // 1: mooring.agent.v1.RecordPosition
+	(*RecordFilter)(nil),          // 2: mooring.agent.v1.RecordFilter
+	(*SearchRecordsReply)(nil),    // 3: mooring.agent.v1.SearchRecordsReply
+	(*RecordGroup)(nil),           // 4: mooring.agent.v1.RecordGroup
+	(*RecordGap)(nil),             // 5: mooring.agent.v1.RecordGap
+	nil,                           // 6: mooring.agent.v1.RecordFilter.TagsEntry
+	nil,                           // 7: mooring.agent.v1.RecordFilter.GroupEntry
+	(*timestamppb.Timestamp)(nil), // 8: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 9: google.protobuf.Duration
+	(*Record)(nil),                // 10: mooring.agent.v1.Record
 }
 var file_records_proto_depIdxs = []int32{
-	6,  // 0: mooring.agent.v1.SearchRecordsRequest.not_before:type_name -> google.protobuf.Timestamp
-	6,  // 1: mooring.agent.v1.SearchRecordsRequest.since:type_name -> google.protobuf.Timestamp
-	6,  // 2: mooring.agent.v1.SearchRecordsRequest.until:type_name -> google.protobuf.Timestamp
-	1,  // 3: mooring.agent.v1.SearchRecordsRequest.filter:type_name -> mooring.agent.v1.RecordFilter
-	7,  // 4: mooring.agent.v1.RecordFilter.min_duration:type_name -> google.protobuf.Duration
-	5,  // 5: mooring.agent.v1.RecordFilter.tags:type_name -> mooring.agent.v1.RecordFilter.TagsEntry
-	8,  // 6: mooring.agent.v1.SearchRecordsReply.records:type_name -> mooring.agent.v1.Record
-	3,  // 7: mooring.agent.v1.SearchRecordsReply.groups:type_name -> mooring.agent.v1.RecordGroup
-	4,  // 8: mooring.agent.v1.SearchRecordsReply.gaps:type_name -> mooring.agent.v1.RecordGap
-	7,  // 9: mooring.agent.v1.SearchRecordsReply.slow_threshold:type_name -> google.protobuf.Duration
-	7,  // 10: mooring.agent.v1.RecordGroup.total:type_name -> google.protobuf.Duration
-	7,  // 11: mooring.agent.v1.RecordGroup.longest:type_name -> google.protobuf.Duration
-	6,  // 12: mooring.agent.v1.RecordGroup.first:type_name -> google.protobuf.Timestamp
-	6,  // 13: mooring.agent.v1.RecordGroup.last:type_name -> google.protobuf.Timestamp
-	6,  // 14: mooring.agent.v1.RecordGap.since:type_name -> google.protobuf.Timestamp
-	6,  // 15: mooring.agent.v1.RecordGap.until:type_name -> google.protobuf.Timestamp
-	0,  // 16: mooring.agent.v1.StoredRecords.SearchRecords:input_type -> mooring.agent.v1.SearchRecordsRequest
-	2,  // 17: mooring.agent.v1.StoredRecords.SearchRecords:output_type -> mooring.agent.v1.SearchRecordsReply
-	17, // [17:18] is the sub-list for method output_type
-	16, // [16:17] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	8,  // 0: mooring.agent.v1.SearchRecordsRequest.not_before:type_name -> google.protobuf.Timestamp
+	8,  // 1: mooring.agent.v1.SearchRecordsRequest.since:type_name -> google.protobuf.Timestamp
+	8,  // 2: mooring.agent.v1.SearchRecordsRequest.until:type_name -> google.protobuf.Timestamp
+	2,  // 3: mooring.agent.v1.SearchRecordsRequest.filter:type_name -> mooring.agent.v1.RecordFilter
+	1,  // 4: mooring.agent.v1.SearchRecordsRequest.after:type_name -> mooring.agent.v1.RecordPosition
+	8,  // 5: mooring.agent.v1.RecordPosition.end:type_name -> google.protobuf.Timestamp
+	9,  // 6: mooring.agent.v1.RecordPosition.duration:type_name -> google.protobuf.Duration
+	9,  // 7: mooring.agent.v1.RecordFilter.min_duration:type_name -> google.protobuf.Duration
+	6,  // 8: mooring.agent.v1.RecordFilter.tags:type_name -> mooring.agent.v1.RecordFilter.TagsEntry
+	7,  // 9: mooring.agent.v1.RecordFilter.group:type_name -> mooring.agent.v1.RecordFilter.GroupEntry
+	10, // 10: mooring.agent.v1.SearchRecordsReply.records:type_name -> mooring.agent.v1.Record
+	4,  // 11: mooring.agent.v1.SearchRecordsReply.groups:type_name -> mooring.agent.v1.RecordGroup
+	5,  // 12: mooring.agent.v1.SearchRecordsReply.gaps:type_name -> mooring.agent.v1.RecordGap
+	9,  // 13: mooring.agent.v1.SearchRecordsReply.slow_threshold:type_name -> google.protobuf.Duration
+	9,  // 14: mooring.agent.v1.RecordGroup.total:type_name -> google.protobuf.Duration
+	9,  // 15: mooring.agent.v1.RecordGroup.longest:type_name -> google.protobuf.Duration
+	8,  // 16: mooring.agent.v1.RecordGroup.first:type_name -> google.protobuf.Timestamp
+	8,  // 17: mooring.agent.v1.RecordGroup.last:type_name -> google.protobuf.Timestamp
+	8,  // 18: mooring.agent.v1.RecordGap.since:type_name -> google.protobuf.Timestamp
+	8,  // 19: mooring.agent.v1.RecordGap.until:type_name -> google.protobuf.Timestamp
+	0,  // 20: mooring.agent.v1.StoredRecords.SearchRecords:input_type -> mooring.agent.v1.SearchRecordsRequest
+	3,  // 21: mooring.agent.v1.StoredRecords.SearchRecords:output_type -> mooring.agent.v1.SearchRecordsReply
+	21, // [21:22] is the sub-list for method output_type
+	20, // [20:21] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_records_proto_init() }
@@ -683,13 +821,14 @@ func file_records_proto_init() {
 		return
 	}
 	file_agent_proto_init()
+	file_records_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_records_proto_rawDesc), len(file_records_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -42,8 +42,10 @@ func (f *filter) matchesStatement(s *statement, r *reader) (passes bool, lost st
 			return false, ""
 		}
 	}
-	if f.GetTable() == "" {
-		return true, ""
+
+	passes, lost = f.inGroup(s, r)
+	if !passes || f.GetTable() == "" {
+		return passes, lost
 	}
 
 	t, lost := r.textOf(s)
@@ -61,10 +63,43 @@ func (f *filter) matchesStatement(s *statement, r *reader) (passes bool, lost st
 	return false, lost
 }
 
+// inGroup compares the dimensions of a statement with those of the selected group.
+func (f *filter) inGroup(s *statement, r *reader) (passes bool, lost string) {
+	var t text
+	if _, byTable := f.GetGroup()[agentpb.ByTable]; byTable {
+		t, lost = r.textOf(s)
+	}
+
+	for dimension, key := range f.GetGroup() {
+		values := valuesOf(dimension, s, t)
+		if values != nil && !slices.ContainsFunc(values, func(value string) bool { return isKey(value, key) }) {
+			return false, lost
+		}
+	}
+
+	return true, lost
+}
+
+// isKey reports whether a value appears as key in a reply, which has only valid UTF-8.
+func isKey(value, key string) bool { return strings.ToValidUTF8(value, "\uFFFD") == key }
+
 func (f *filter) matchesSession(s *session) bool {
 	if user := f.GetUser(); user != "" && s.user != user && (s.role != user || user == record.UnknownRole) {
 		return false
 	}
+	if f.GetDatabase() != "" && s.database != f.GetDatabase() {
+		return false
+	}
+	if f.GetApplication() != "" && s.application != f.GetApplication() {
+		return false
+	}
+
+	for dimension, key := range f.GetGroup() {
+		if value, ok := s.valueOf(dimension); ok && !isKey(value, key) {
+			return false
+		}
+	}
+
 	address, _ := netip.ParseAddr(hostOf(s)) // an invalid one is in no network
 	return !f.network.IsValid() || f.network.Contains(address)
 }

@@ -164,11 +164,8 @@ func (all *groups) ofSession(number uint64, who *session) *coordinates {
 
 	c := &coordinates{}
 	for i, dimension := range all.by {
-		switch dimension {
-		case agentpb.ByUser:
-			c.values[i] = []valueID{all.idOf(who.user)}
-		case agentpb.ByClient:
-			c.values[i] = []valueID{all.idOf(hostOf(who))}
+		if value, ok := who.valueOf(dimension); ok {
+			c.values[i] = []valueID{all.idOf(value)}
 		}
 	}
 	all.sessions[number] = c
@@ -196,10 +193,25 @@ func (all *groups) ofStatement(number uint64, s *statement, r *reader) *coordina
 	return c
 }
 
+// valueOf returns false for a dimension of the statement.
+func (s *session) valueOf(dimension string) (string, bool) {
+	switch dimension {
+	case agentpb.ByUser:
+		return s.user, true
+	case agentpb.ByClient:
+		return hostOf(s), true
+	case agentpb.ByDatabase:
+		return s.database, true
+	case agentpb.ByApplication:
+		return s.application, true
+	}
+	return "", false
+}
+
 // valuesOf returns nil for a dimension of the session. Otherwise it returns at least one value, which can be empty.
 func valuesOf(dimension string, s *statement, t text) (values []string) {
 	switch dimension {
-	case agentpb.ByUser, agentpb.ByClient:
+	case agentpb.ByUser, agentpb.ByClient, agentpb.ByDatabase, agentpb.ByApplication:
 		return nil
 	case agentpb.ByKind:
 		return []string{s.kind}

@@ -67,6 +67,8 @@ type reader struct {
 	sessions   definitions[session]
 	// damagedSince is where the damage starts that no record has followed yet, or zero.
 	damagedSince time.Time
+	// damaged is true if a part of the segment could not be read.
+	damaged bool
 	// lastEnd is the time of the latest record that was read, in microseconds.
 	lastEnd int64
 
@@ -83,13 +85,14 @@ func (r *reader) each(ctx context.Context, v view, visit func(head)) bool {
 	r.statements.reset()
 	r.sessions.reset()
 	r.textsLost = ""
+	r.damaged = false
 	r.damagedSince = time.Time{}
 	r.lastEnd = v.start
 
 	path := v.path(v.dir)
 	file, err := v.records.read(path, &r.records)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && !exists(path+textsSuffix) && v.records.written < 0:
+	case errors.Is(err, fs.ErrNotExist) && !exists(path+textsSuffix) && v.records.finished:
 		r.miss(v.gap(agentpb.GapSize)) // it was just removed
 		return true
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
@@ -99,7 +102,7 @@ func (r *reader) each(ctx context.Context, v view, visit func(head)) bool {
 	}
 
 	size := v.records.written
-	if size < 0 {
+	if v.records.finished {
 		size = max(1, extentOf(file))
 	}
 	isCut := int64(len(file)) < size
@@ -160,6 +163,7 @@ func (r *reader) decode(payload []byte, visit func(head)) {
 }
 
 func (r *reader) startDamage() {
+	r.damaged = true
 	r.statements.adrift = true
 	r.sessions.adrift = true
 	if r.damagedSince.IsZero() {
@@ -219,7 +223,7 @@ func (r *reader) readTexts() string {
 	}
 	r.decodeTexts(r.view.texts.pending)
 
-	if r.view.texts.written == 0 { // the writer has forgotten them
+	if r.view.texts.isEmpty() { // the writer has forgotten them
 		return agentpb.GapTextless
 	}
 	return agentpb.GapDamaged
@@ -259,9 +263,12 @@ func (r *reader) record(h head) (_ record.Record, lost string) {
 	return h.record(s, who, t), lost
 }
 
+// isEmpty reports whether the part has no file.
+func (p part) isEmpty() bool { return !p.finished && p.written == 0 }
+
 // read returns the written part of a file. It is valid until the buffer is used again.
 func (p part) read(path string, buffer *bytes.Buffer) ([]byte, error) {
-	if p.written == 0 {
+	if p.isEmpty() {
 		return nil, nil
 	}
 
@@ -272,7 +279,7 @@ func (p part) read(path string, buffer *bytes.Buffer) ([]byte, error) {
 	defer f.Close()
 
 	limit := p.written
-	if limit < 0 {
+	if p.finished {
 		limit = maxFileBytes
 	}
 	buffer.Reset()

@@ -3,25 +3,26 @@ package recordstore
 import (
 	"cmp"
 	"context"
-	"slices"
+	"errors"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 )
 
-// maxCandidates limits the records that wait to be ranked.
-const maxCandidates = 8192
-
 // Query is a search of one instance. Its fields are as in agentpb.SearchRecordsRequest.
 type Query struct {
-	Key              string
-	Since, Until     time.Time
-	Running, Slowest bool
-	NoText           bool
-	Filter           *agentpb.RecordFilter
-	Limit            int
-	GroupBy          []string
+	Key       string
+	Since     time.Time
+	Until     time.Time
+	Running   bool
+	Slowest   bool
+	After     *agentpb.RecordPosition
+	Uncounted bool
+	NoText    bool
+	Filter    *agentpb.RecordFilter
+	Limit     int
+	GroupBy   []string
 	// MemoryOnly leaves out the files, for a disk that does not respond.
 	MemoryOnly bool
 }
@@ -31,6 +32,8 @@ type Result struct {
 	Records []record.Record
 	Groups  []*agentpb.RecordGroup
 	Matched uint64
+	// More is true if further records follow.
+	More bool
 	// Gaps has all that the result lacks, also because of an error.
 	Gaps []Gap
 }
@@ -39,16 +42,20 @@ type Result struct {
 type search struct {
 	Query
 	reader
-	filter       filter
-	since, until int64
-	matched      uint64
-	gaps         gapList
-	// These have the results for the definitions of the current segment, by their numbers.
-	statementMatches, sessionMatches [maxNumber]match
-	// best has the first records in the requested order, and candidates those of the segment that may join them.
-	best       []ranked
-	candidates []head
-	groups     groups
+	filter filter
+	// sinceMicros and untilMicros are the period.
+	sinceMicros int64
+	untilMicros int64
+
+	// statementMatches has the results for the statements of the current segment, by their numbers.
+	statementMatches [maxNumber]match
+	// sessionMatches has those for its sessions.
+	sessionMatches [maxNumber]match
+
+	matched uint64
+	gaps    gapList
+	page    page
+	groups  groups
 }
 
 // match is whether a definition passes the filter.
@@ -56,14 +63,6 @@ type match struct {
 	evaluated, passes bool
 	// lost is the reason if the search needs a text that is missing.
 	lost string
-}
-
-type ranked struct {
-	head
-	// record is nil while the head refers to the current segment.
-	record *record.Record
-	// textGap has a reason if the record lacks its text.
-	textGap Gap
 }
 
 // Search returns what it could read before ctx ended. An error is one of the file system.
@@ -78,27 +77,39 @@ func (s *Store) Search(ctx context.Context, q Query) (Result, error) {
 	}
 
 	for _, v := range views {
-		if !x.needs(v) {
+		if !x.needs(v) || x.canSkip(s.spans.of(v)) {
 			continue
 		}
-		if ctx.Err() != nil || !x.read(ctx, v) {
+
+		read, complete := x.read(ctx, v)
+		if complete {
+			s.spans.remember(v, read)
+		} else {
 			x.gaps.add(Gap{Reason: agentpb.GapUnsearched, Since: q.Since, Until: v.end})
 		}
 	}
-	return x.result(), cmp.Or(err, x.err)
+
+	return x.result(), errors.Join(err, x.err)
 }
 
 func newSearch(q Query) *search {
 	x := &search{
-		Query:  q,
-		filter: newFilter(q.Filter),
-		since:  q.Since.UnixMicro(),
-		until:  q.Until.UnixMicro(),
-		gaps:   gapList{since: q.Since, until: q.Until},
-		groups: groups{by: q.GroupBy},
+		Query:       q,
+		filter:      newFilter(q.Filter),
+		sinceMicros: q.Since.UnixMicro(),
+		untilMicros: q.Until.UnixMicro(),
+		gaps:        gapList{since: q.Since, until: q.Until},
+		page:        newPage(q),
+		groups:      groups{by: q.GroupBy},
 	}
 	x.reader = reader{noText: q.NoText, miss: x.gaps.add}
+
 	return x
+}
+
+// canSkip reports whether none of the records in a span can be on the page, and their number is not needed.
+func (x *search) canSkip(records span) bool {
+	return x.Uncounted && len(x.GroupBy) == 0 && records.known && !x.page.overlaps(records)
 }
 
 // needs reports whether a segment can have a part of the answer.
@@ -115,18 +126,28 @@ func (x *search) needs(v view) bool {
 	return x.Filter.MayMatch(string(v.category))
 }
 
-// read returns false if ctx has ended first.
-func (x *search) read(ctx context.Context, v view) bool {
+// read returns the span of a segment's records. It is not complete if ctx has ended first.
+func (x *search) read(ctx context.Context, v view) (records span, complete bool) {
+	if ctx.Err() != nil {
+		return span{}, false
+	}
 	if v.category == gap {
-		return x.each(ctx, v, x.visitGap)
+		return span{}, x.each(ctx, v, x.visitGap)
 	}
 
-	complete := x.each(ctx, v, x.visit)
-	x.rank()
+	complete = x.each(ctx, v, func(h head) {
+		records.include(h)
+		x.visit(h)
+	})
+
+	x.page.rank(x.decodeRanked)
+	x.groups.endSegment()
 	clear(x.statementMatches[:len(x.statements.all)])
 	clear(x.sessionMatches[:len(x.sessions.all)])
-	x.groups.endSegment()
-	return complete
+
+	// A later search must read a damaged segment again, to report its gap.
+	records.known = records.known && !x.damaged
+	return records, complete
 }
 
 func (x *search) visitGap(h head) {
@@ -138,25 +159,28 @@ func (x *search) visitGap(h head) {
 }
 
 func (x *search) visit(h head) {
-	if h.end < x.since || h.end >= x.until && (!x.Running || h.end-h.duration >= x.until) {
-		return
-	}
-	if !x.filter.matchesRecord(h) || !x.matchesDefinitions(h) {
+	if !x.inPeriod(h) || !x.filter.matchesRecord(h) || !x.matchesDefinitions(h) {
 		return
 	}
 
 	x.matched++
-	switch {
-	case len(x.GroupBy) > 0:
-		if lost := x.groups.add(h, &x.reader); lost != "" {
-			x.gaps.add(x.gapAt(h, lost))
-		}
-	case len(x.best) < x.Limit || x.Limit > 0 && x.compare(h, x.best[x.Limit-1].head) < 0:
-		x.candidates = append(x.candidates, h)
-		if len(x.candidates) >= maxCandidates {
-			x.rank()
-		}
+
+	if len(x.GroupBy) == 0 {
+		x.page.offer(h, x.decodeRanked)
+		return
 	}
+
+	lost := x.groups.add(h, &x.reader)
+	if lost != "" {
+		x.gaps.add(x.gapAt(h, lost))
+	}
+}
+
+func (x *search) inPeriod(h head) bool {
+	if x.Running {
+		return h.end >= x.sinceMicros && h.end-h.duration < x.untilMicros
+	}
+	return h.end >= x.sinceMicros && h.end < x.untilMicros
 }
 
 // matchesDefinitions adds a gap for a record that may match, but lacks a part that the search needs.
@@ -207,53 +231,30 @@ func (x *search) statementMatch(h head) match {
 }
 
 func (x *search) gapAt(h head, reason string) Gap {
-	end := time.UnixMicro(min(h.end, x.until-1)) // a running statement ends later
+	end := time.UnixMicro(min(h.end, x.untilMicros-1)) // a running statement ends later
 	return Gap{Kind: string(x.view.category), Reason: reason, Since: end, Until: end}
 }
 
-// compare is negative if a comes first.
-func (x *search) compare(a, b head) int {
-	if x.Slowest && a.duration != b.duration {
-		return cmp.Compare(b.duration, a.duration)
-	}
-	return cmp.Compare(b.end, a.end)
-}
-
-// rank decodes the candidates that rank high enough. It must run before the reader moves on.
-func (x *search) rank() {
-	if len(x.candidates) == 0 {
-		return
-	}
-
-	slices.SortFunc(x.candidates, x.compare)
-	for _, h := range x.candidates[:min(len(x.candidates), x.Limit)] {
-		x.best = append(x.best, ranked{head: h})
-	}
-	x.candidates = x.candidates[:0]
-
-	slices.SortFunc(x.best, func(a, b ranked) int { return x.compare(a.head, b.head) })
-	x.best = slices.Delete(x.best, min(len(x.best), x.Limit), len(x.best))
-
-	for i := range x.best {
-		r := &x.best[i]
-		if r.record != nil {
-			continue
-		}
-		decoded, lost := x.record(r.head)
-		r.record = &decoded
-		r.textGap = x.gapAt(r.head, lost)
-	}
+// decodeRanked completes a record of the current segment.
+func (x *search) decodeRanked(r *ranked) {
+	decoded, lost := x.record(r.head)
+	r.record = &decoded
+	r.textGap = x.gapAt(r.head, lost)
 }
 
 func (x *search) result() Result {
-	result := Result{Matched: x.matched, Groups: x.groups.list()}
-	for _, r := range x.best {
+	records, more := x.page.records()
+	result := Result{Matched: x.matched, More: more, Groups: x.groups.list()}
+
+	for _, r := range records {
 		result.Records = append(result.Records, *r.record)
+
 		// A record whose text the policy has removed is as complete as it can be.
 		if reason := r.textGap.Reason; reason != "" && reason != agentpb.GapTextless {
 			x.gaps.add(r.textGap)
 		}
 	}
+
 	result.Gaps = x.gaps.list()
 	return result
 }

@@ -3,6 +3,7 @@ package recordstore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -86,75 +87,125 @@ func (s *Store) scan(r Round) error {
 	if r.Now.Sub(s.scanned).Abs() < scanInterval {
 		return nil
 	}
+
+	s.scanned = r.Now
+	s.used = map[string]usage{}
+	s.spans.clear()
+
 	entries, err := os.ReadDir(s.root)
-	s.used, s.scanned, err = map[string]usage{}, r.Now, ignoreMissing(err)
-	for _, e := range entries {
-		dir := filepath.Join(s.root, e.Name())
-		all, listErr := listSegments(dir)
-		if err = cmp.Or(err, listErr); len(all) == 0 && listErr == nil {
-			err = cmp.Or(err, os.RemoveAll(dir))
-		}
-		for _, n := range all {
-			s.use(dir, n.category, fileSize(n.path(dir))+fileSize(n.path(dir)+textsSuffix))
-			if time.UnixMicro(n.start).Add(segmentSpan).Before(r.Expired) {
-				err = cmp.Or(err, s.remove(dir, n, textsSuffix, ""))
-			}
+	if err != nil {
+		return ignoreMissing(err)
+	}
+
+	var errs []error
+	for _, entry := range entries {
+		errs = append(errs, s.scanInstance(filepath.Join(s.root, entry.Name()), r.Expired))
+	}
+
+	return errors.Join(errs...)
+}
+
+// scanInstance also removes a directory without segments.
+func (s *Store) scanInstance(dir string, expired time.Time) error {
+	segments, err := listSegments(dir)
+	if err != nil {
+		return err
+	}
+	if len(segments) == 0 {
+		return os.RemoveAll(dir)
+	}
+
+	var errs []error
+	for _, n := range segments {
+		s.use(dir, n.category, fileSize(n.path(dir))+fileSize(n.path(dir)+textsSuffix))
+
+		if time.UnixMicro(n.start).Add(segmentSpan).Before(expired) {
+			errs = append(errs, s.remove(dir, n, textsSuffix, ""))
 		}
 	}
-	return err
+
+	return errors.Join(errs...)
+}
+
+// largest returns the directory of the instance that uses the most, and the bytes of all instances.
+func (f *files) largest() (dir string, total int64) {
+	var most int64
+	for candidate, used := range f.used {
+		own := used.total()
+		total += own
+
+		if own > most {
+			dir = candidate
+			most = own
+		}
+	}
+
+	return dir, total
+}
+
+// nodeLimit returns what all files may use. While the disk is low on space, that is what they used when it became so.
+func (s *Store) nodeLimit(low bool, total int64) int64 {
+	if !low {
+		s.frozen = 0
+		return s.maxBytes
+	}
+
+	if s.frozen == 0 {
+		s.frozen = min(s.maxBytes, max(minFrozen, total))
+	}
+	return s.frozen
 }
 
 // shrink removes segments until each instance and the node are within their limits.
 func (s *Store) shrink(low bool) error {
-	for len(s.used) > 0 {
-		var total, most int64
-		var largest string
-		for dir, u := range s.used {
-			own := u.total()
+	for {
+		dir, total := s.largest()
+		limit := s.nodeLimit(low, total)
+		if total <= limit && s.used[dir].total() <= s.maxShare() {
+			return nil
+		}
 
-			total += own
-			if own > most {
-				largest, most = dir, own
-			}
-		}
-		if !low {
-			s.frozen = 0
-		} else if s.frozen == 0 {
-			s.frozen = min(s.maxBytes, max(minFrozen, total))
-		}
-		if total <= cmp.Or(s.frozen, s.maxBytes) && most <= s.maxShare() {
-			break
-		}
-		if removed, err := s.evict(largest); !removed {
+		removed, err := s.evict(dir)
+		if err != nil {
 			return err
 		}
+		if !removed {
+			return nil
+		}
 	}
-	return nil
 }
 
 // evict removes the oldest segment of an instance's most expendable category. If that has pending entries, it only
 // closes it, so that the next Flush can.
 func (s *Store) evict(dir string) (removed bool, _ error) {
-	u := s.used[dir]
-	c := u.mostExpendable()
-	all, err := listSegments(dir)
+	segments, err := listSegments(dir)
 	if err != nil {
 		return false, err
 	}
-	i := slices.IndexFunc(all, func(n name) bool { return n.category == c })
+
+	expendable := s.used[dir].mostExpendable()
+	i := slices.IndexFunc(segments, func(n name) bool { return n.category == expendable })
 	if i < 0 {
-		delete(u, c) // something else has removed the files
+		delete(s.used[dir], expendable) // something else has removed the files
 		return true, nil
 	}
-	if !s.release(dir, all[i]) {
+
+	oldest := segments[i]
+	if !s.release(dir, oldest) {
 		return false, nil
 	}
-	lost := contentsOf(storedView(dir, all[i]))
-	if err := s.remove(dir, all[i], textsSuffix, ""); err != nil { // a file of texts alone would count as damage
+
+	lost := contentsOf(storedView(dir, oldest))
+
+	// The texts go first, because a file of texts alone would count as damage.
+	err = s.remove(dir, oldest, textsSuffix, "")
+	if err != nil {
 		return false, err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for _, g := range lost {
 		s.instanceAt(dir).miss(g)
 	}
@@ -165,13 +216,14 @@ func (s *Store) evict(dir string) (removed bool, _ error) {
 func (s *Store) release(dir string, n name) (forgotten bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	in := s.instanceAt(dir)
 	i := slices.IndexFunc(in.segments, func(x *segment) bool { return x.name == n })
 	if i < 0 {
 		return true
 	}
 
-	in.segments[i].numbers = nil
+	in.segments[i].close()
 	if in.segments[i].pendingBytes() > 0 {
 		return false
 	}

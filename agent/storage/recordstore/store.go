@@ -36,6 +36,7 @@ type Store struct {
 	opened   time.Time
 	// files is the state of Flush.
 	files
+	spans spanCache
 	// urgent has a value while a rare record waits for Flush.
 	urgent chan struct{}
 
@@ -63,9 +64,11 @@ type instance struct {
 // segment is the state of a segment that is being written.
 type segment struct {
 	name
-	// numbers has those of the definitions and texts that a new record can refer to, by hash. It is nil once the segment is closed.
+	// numbers has those of the definitions and texts that a new record can refer to, by hash.
 	numbers map[uint64]uint64
-	counts  [textEntry + 1]uint64
+	// closed is true once the segment takes no further record.
+	closed bool
+	counts [textEntry + 1]uint64
 	// longest is the highest duration among the pending records.
 	longest        float64
 	records, texts part
@@ -73,8 +76,10 @@ type segment struct {
 
 // part is a file of a segment, and the entries of its next frames. Those only grow until they are written.
 type part struct {
-	written int64
-	pending []byte
+	// finished is true for a file that the writer has forgotten, so that only its size tells what is written.
+	finished bool
+	written  int64
+	pending  []byte
 	// room is what the last frame may still take, in bytes.
 	room int
 }
@@ -172,7 +177,7 @@ func (s *Store) hasRoom(in *instance, c category, r *record.Record) bool {
 
 func (in *instance) open(c category) *segment {
 	for _, x := range in.segments {
-		if x.category == c && x.numbers != nil {
+		if x.category == c && !x.closed {
 			return x
 		}
 	}
@@ -183,7 +188,8 @@ func (in *instance) open(c category) *segment {
 func (s *Store) add(in *instance, c category, r *record.Record, now time.Time) {
 	x := in.open(c)
 	if x != nil && (!x.covers(now) || x.definitions() >= maxDefinitions) {
-		x.numbers, x = nil, nil
+		x.close()
+		x = nil
 	}
 	if x == nil {
 		// Records can have the same time, but segments cannot.
@@ -260,6 +266,11 @@ func (x *segment) definitions() uint64 {
 func (s *Store) account(in *instance, c category, bytes int) {
 	in.pending[c] += bytes
 	s.pending += bytes
+}
+
+func (x *segment) close() {
+	x.closed = true
+	x.numbers = nil
 }
 
 func (x *segment) pendingBytes() int { return len(x.records.pending) + len(x.texts.pending) }

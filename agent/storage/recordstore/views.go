@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// view is a segment at one moment. A part that is not being written has a negative size.
+// view is a segment at one moment.
 type view struct {
 	name
 	dir            string
@@ -16,7 +16,7 @@ type view struct {
 }
 
 func storedView(dir string, n name) view {
-	return view{name: n, dir: dir, records: part{written: -1}, texts: part{written: -1}}
+	return view{name: n, dir: dir, records: part{finished: true}, texts: part{finished: true}}
 }
 
 // gap is the whole period that a segment can describe.
@@ -82,7 +82,7 @@ func (s *Store) setEnds(all []view) {
 		if following, ok := next[v.category]; ok && following.Before(v.end) {
 			v.end = following
 		}
-		if v.records.written < 0 && start.Before(s.opened) && s.opened.Before(v.end) {
+		if v.records.finished && start.Before(s.opened) && s.opened.Before(v.end) {
 			v.end = s.opened
 		}
 		next[v.category] = start.Add(lateness)

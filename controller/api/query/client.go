@@ -1,7 +1,9 @@
 package query
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -16,9 +18,10 @@ import (
 )
 
 const (
-	defaultTimeout   = 30 * time.Second
-	deleteTimeout    = 3 * time.Second
-	minPoll, maxPoll = 50 * time.Millisecond, 500 * time.Millisecond
+	defaultTimeout = 30 * time.Second
+	deleteTimeout  = 3 * time.Second
+	minPoll        = 15 * time.Millisecond
+	maxPoll        = 250 * time.Millisecond
 )
 
 // ErrNoReply means that the API server accepted a query, but no controller answered it in time.
@@ -47,7 +50,7 @@ func Do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.Di
 	spec.PublicKey = key.PublicKey().Bytes()
 	q := &v1alpha1.DiagnosticQuery{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, GenerateName: strings.ToLower(string(spec.Type)) + "-"},
-		Spec:       spec,
+		Spec:       *spec.DeepCopy(),
 	}
 	switch err := c.Create(ctx, q); {
 	case meta.IsNoMatchError(err):
@@ -65,6 +68,12 @@ func Do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.Di
 		defer cancel()
 		_ = c.Delete(ctx, q) // the controller deletes what is left
 	}()
+
+	// An older CRD drops the filters that it does not know, and the answer would be wrong.
+	if !sameJSON(q.Spec.Records, spec.Records) {
+		return errors.New("the installed Mooring is older than this plugin, and cannot run this search: upgrade it")
+	}
+
 	if err := await(ctx, c, q); err != nil {
 		return err
 	}
@@ -74,6 +83,13 @@ func Do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.Di
 	return open(key, q.Status.Reply, reply)
 }
 
+func sameJSON(a, b *v1alpha1.RecordSearch) bool {
+	first, _ := json.Marshal(a) // the type always encodes
+	second, _ := json.Marshal(b)
+
+	return bytes.Equal(first, second)
+}
+
 // Answered reports whether the controller has written the status of q.
 func Answered(q *v1alpha1.DiagnosticQuery) bool {
 	return len(q.Status.Reply) > 0 || q.Status.Error != ""
@@ -81,7 +97,7 @@ func Answered(q *v1alpha1.DiagnosticQuery) bool {
 
 // await polls, because permission to watch would reveal the queries of other users.
 func await(ctx context.Context, c client.Client, q *v1alpha1.DiagnosticQuery) (err error) {
-	for pause := minPoll; err == nil && !Answered(q); pause = min(maxPoll, pause*3/2) {
+	for pause := minPoll; err == nil && !Answered(q); pause = min(maxPoll, pause*5/4) {
 		select {
 		case <-ctx.Done():
 			err = ctx.Err()

@@ -21,6 +21,8 @@ type Records struct {
 	// Matched also counts the records beyond the limit.
 	Matched uint64   `json:"matched"`
 	Records []Record `json:"records,omitempty"`
+	// Next is the cursor of the following page, if there is one.
+	Next string `json:"next,omitempty"`
 	// Groups replace Records if GroupBy is set.
 	GroupBy []string                        `json:"groupBy,omitempty"`
 	Groups  []Message[*agentpb.RecordGroup] `json:"groups,omitempty"`
@@ -97,7 +99,9 @@ type SearchedMember struct {
 }
 
 // Count says how many records match, and how many of them the reply has.
-func (r *Records) Count() string {
+func (r *Records) Count() string { return r.countWith(len(r.Records)) }
+
+func (r *Records) countWith(shown int) string {
 	text := fmt.Sprintf("%d records match", r.Matched)
 	if r.Matched == 1 {
 		text = "1 record matches"
@@ -105,8 +109,8 @@ func (r *Records) Count() string {
 	switch {
 	case r.MoreGroups > 0:
 		text += fmt.Sprintf(" in %d groups, of which %d are shown", len(r.Groups)+r.MoreGroups, len(r.Groups))
-	case len(r.Groups) == 0 && uint64(len(r.Records)) < r.Matched:
-		text += fmt.Sprintf(", of which %d are shown", len(r.Records))
+	case len(r.Groups) == 0 && uint64(shown) < r.Matched:
+		text += fmt.Sprintf(", of which %d are shown", shown)
 	}
 	return text
 }
@@ -147,8 +151,8 @@ func (r *Records) Failures() (lines []string) {
 	return lines
 }
 
-// AddFailures takes over from a later page what that lacks.
-func (r *Records) AddFailures(page *Records) {
+// addFailures takes over from a later page what that lacks.
+func (r *Records) addFailures(page *Records) {
 	for _, m := range page.Members {
 		at := slices.IndexFunc(r.Members, func(known SearchedMember) bool { return known.Name == m.Name })
 		if at < 0 {
@@ -258,7 +262,7 @@ func RecordFilter(spec v1alpha1.DiagnosticQuerySpec) (*agentpb.RecordFilter, err
 	f := &agentpb.RecordFilter{
 		Kinds: s.Kinds, MinDuration: durationpb.New(time.Duration(s.MinMicroseconds) * time.Microsecond), Digest: spec.Digest,
 		User: s.User, Client: s.Client, Table: s.Table, Code: s.Error, TraceId: agentpb.TraceIDOf(s.TraceID), Rule: s.Rule,
-		Tags: map[string]string{},
+		Database: s.Database, Application: s.Application, Tags: map[string]string{}, Group: map[string]string{},
 	}
 	for _, tag := range s.Tags {
 		name, value, ok := strings.Cut(tag, "=")
@@ -267,6 +271,14 @@ func RecordFilter(spec v1alpha1.DiagnosticQuerySpec) (*agentpb.RecordFilter, err
 		}
 		f.Tags[name] = value
 	}
+	for _, part := range s.InGroup {
+		dimension, key, ok := strings.Cut(part, "=")
+		if !ok {
+			return nil, errors.New("a group must have the form DIMENSION=KEY, such as user=app")
+		}
+		f.Group[dimension] = key
+	}
+
 	switch {
 	case s.Limit < 0 || s.Limit > v1alpha1.MaxRecords:
 		return nil, fmt.Errorf("the limit must be from 1 to %d", v1alpha1.MaxRecords)

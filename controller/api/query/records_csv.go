@@ -1,6 +1,7 @@
 package query
 
 import (
+	"context"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -10,8 +11,12 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 var recordColumns = []string{
@@ -22,31 +27,87 @@ var recordColumns = []string{
 
 var groupColumns = []string{"count", "failed", "totalSeconds", "longestSeconds", "first", "last", "statement"}
 
-// WriteCSV writes the records or the groups. The last rows have only the column "note", which says what is missing.
-func (r *Records) WriteCSV(w io.Writer) error {
-	rows := [][]string{recordColumns}
-	if len(r.GroupBy) > 0 {
-		rows[0] = slices.Concat(r.GroupBy, groupColumns)
+// ExportCSV writes up to limit records or groups of a search as they arrive. The last rows have only the column "note",
+// which says what is missing. It calls progress after each page, and returns the result of EachPage.
+func ExportCSV(
+	ctx context.Context, w io.Writer, ask RecordSource, spec v1alpha1.DiagnosticQuerySpec, limit int, progress func(written, total int),
+) (*Records, error) {
+	file := csvFile{writer: csv.NewWriter(w)}
+
+	summary, err := EachPage(ctx, ask, spec, limit, func(page *Records) error {
+		err := file.writePage(page)
+		if err != nil {
+			return err
+		}
+
+		progress(file.records, min(limit, file.matched))
+		return nil
+	})
+	if err != nil {
+		// Without this note, the part that is written would look like the whole result.
+		if file.columns > 0 {
+			_ = file.writeNotes([]string{"the export has failed after " + units.Counted(file.records, "record")})
+		}
+		return nil, err
 	}
-	for _, x := range r.Records {
+
+	notes := slices.Concat([]string{summary.countWith(file.records)}, summary.Failures(), summary.Dropped(time.UTC))
+	return summary, file.writeNotes(notes)
+}
+
+// csvFile is the state of an export.
+type csvFile struct {
+	writer *csv.Writer
+	// columns is 0 until the heading is written.
+	columns int
+	matched int
+	records int
+}
+
+func (f *csvFile) writePage(page *Records) error {
+	var rows [][]string
+	if f.columns == 0 {
+		heading := recordColumns
+		if len(page.GroupBy) > 0 {
+			heading = slices.Concat(page.GroupBy, groupColumns)
+		}
+
+		rows = append(rows, append(slices.Clip(heading), "note"))
+		f.columns = len(heading) + 1
+		f.matched = int(page.Matched)
+	}
+
+	for _, x := range page.Records {
 		rows = append(rows, x.cells())
 	}
-	for _, m := range r.Groups {
+	for _, m := range page.Groups {
 		g := m.Value
-		rows = append(rows, append(r.KeysOf(g), fmt.Sprint(g.GetCount()), fmt.Sprint(g.GetFailed()), secondsCell(g.GetTotal()),
+		rows = append(rows, append(page.KeysOf(g), fmt.Sprint(g.GetCount()), fmt.Sprint(g.GetFailed()), secondsCell(g.GetTotal()),
 			secondsCell(g.GetLongest()), timeCell(g.GetFirst().AsTime()), timeCell(g.GetLast().AsTime()), g.GetText()))
 	}
-	rows[0] = append(slices.Clip(rows[0]), "note")
-	for _, note := range slices.Concat([]string{r.Count()}, r.Failures(), r.Dropped(time.UTC)) {
-		rows = append(rows, append(make([]string, len(rows[0])-1), note))
+
+	f.records += len(page.Records)
+	return f.writeRows(rows)
+}
+
+func (f *csvFile) writeNotes(notes []string) error {
+	var rows [][]string
+	for _, note := range notes {
+		rows = append(rows, append(make([]string, f.columns-1), note))
 	}
+
+	return f.writeRows(rows)
+}
+
+func (f *csvFile) writeRows(rows [][]string) error {
 	for i, row := range rows {
-		rows[i] = make([]string, len(rows[0]))
+		rows[i] = make([]string, f.columns)
 		for j, cell := range row {
 			rows[i][j] = asText(cell)
 		}
 	}
-	return csv.NewWriter(w).WriteAll(rows)
+
+	return f.writer.WriteAll(rows)
 }
 
 func (r Record) cells() []string {
@@ -74,10 +135,19 @@ var formulaStart = regexp.MustCompile(`(^|;)(["\pZ]*[=+@＝＋＠－-])`)
 
 // asText keeps a spreadsheet from evaluating a cell, and a terminal from interpreting it.
 func asText(cell string) string {
-	return formulaStart.ReplaceAllString(strings.Map(func(r rune) rune {
+	cell = strings.Map(func(r rune) rune {
 		if !unicode.IsGraphic(r) {
 			return '?'
 		}
 		return r
-	}, cell), "$1'$2")
+	}, cell)
+
+	// The search is slow, and most cells start with a letter or a digit.
+	first, _ := utf8.DecodeRuneInString(cell)
+	startsPlainly := cell == "" || unicode.IsLetter(first) || unicode.IsDigit(first)
+	if startsPlainly && !strings.Contains(cell, ";") {
+		return cell
+	}
+
+	return formulaStart.ReplaceAllString(cell, "$1'$2")
 }

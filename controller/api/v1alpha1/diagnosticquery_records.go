@@ -25,6 +25,20 @@ type RecordSearch struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	Client string `json:"client,omitempty"`
+	// database is the name of a database in the server, or of a schema in MySQL.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	Database string `json:"database,omitempty"`
+	// application is the name that a client has given itself.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	Application string `json:"application,omitempty"`
+	// inGroup selects the records of one group, with DIMENSION=KEY for each of its dimensions.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=4
+	// +kubebuilder:validation:items:MaxLength=321
+	InGroup []string `json:"inGroup,omitempty"`
 	// table is a name as in an audit rule.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
@@ -50,13 +64,20 @@ type RecordSearch struct {
 	// execution selects the record of spec.pod that ended at this time, and follows it likewise.
 	// +optional
 	Execution *metav1.MicroTime `json:"execution,omitempty"`
-	// before omits the records that ended at or after this time. It selects the next page.
+	// before omits the records that ended at or after this time.
 	// +optional
 	Before *metav1.MicroTime `json:"before,omitempty"`
+	// cursor selects the next page. It is the value of next in the previous reply.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Cursor string `json:"cursor,omitempty"`
+	// uncounted makes a page faster, but its number of matches is then too low.
+	// +optional
+	Uncounted bool `json:"uncounted,omitempty"`
 	// slowest sorts by duration. Otherwise the latest record comes first.
 	// +optional
 	Slowest bool `json:"slowest,omitempty"`
-	// groupBy sums up the records by kind, digest, user, client, table, error, rule or tag:NAME.
+	// groupBy sums up the records by kind, digest, user, client, database, application, table, error, rule or tag:NAME.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4

@@ -3792,6 +3792,11 @@ func (in *RecordSearch) DeepCopyInto(out *RecordSearch) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.InGroup != nil {
+		in, out := &in.InGroup, &out.InGroup
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Tags != nil {
 		in, out := &in.Tags, &out.Tags
 		*out = make([]string, len(*in))

@@ -29,6 +29,8 @@ type recordSearch struct {
 	agents  Agents
 	period  period
 	clients clients
+	// cursor is nil for the first page.
+	cursor *recordCursor
 }
 
 // found is the merged result of one request to several servers.
@@ -38,6 +40,8 @@ type found struct {
 	// groupBytes is the size of groups.
 	groupBytes int
 	matched    uint64
+	// more is true if further records follow.
+	more bool
 	// replies and errs follow the servers. The replies have no records or groups.
 	replies []*agentpb.SearchRecordsReply
 	errs    []error
@@ -55,6 +59,15 @@ func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.Di
 		return nil, err
 	}
 	wanted := cmp.Or(spec.Records, &v1alpha1.RecordSearch{})
+
+	cursor, err := parseCursor(wanted.Cursor)
+	if err != nil {
+		return nil, err
+	}
+	if cursor != nil && spec.At == nil { // the window must not move between pages
+		spec.At = &metav1.Time{Time: cursor.Until}
+	}
+
 	if wanted.Execution != nil { // the window finds the node that the pod was on
 		spec.At, spec.WindowSeconds = &metav1.Time{Time: wanted.Execution.Add(time.Minute)}, int32(2*time.Minute.Seconds())
 	}
@@ -77,6 +90,7 @@ func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.Di
 	}
 	r := &agentpb.SearchRecordsRequest{
 		Filter: filter, Slowest: wanted.Slowest, Limit: uint32(cmp.Or(wanted.Limit, defaultRecords)), GroupBy: wanted.GroupBy,
+		Uncounted: wanted.Uncounted,
 	}
 	since, until := p.since, p.until
 	if wanted.Execution != nil {
@@ -84,14 +98,23 @@ func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.Di
 	} else if wanted.Before != nil && wanted.Before.Time.Before(until) {
 		until = wanted.Before.Time
 	}
+	if cursor != nil {
+		since = cursor.Since
+		until = cursor.Until
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, queryTime)
 	defer cancel()
 
-	x := recordSearch{s.Agents, p, indexClients(pods)}
+	x := recordSearch{agents: s.Agents, period: p, clients: indexClients(pods), cursor: cursor}
 	result := x.search(ctx, selected, between(r, since, until))
 	reply := result.reply(selected, r)
 	reply.From, reply.To, reply.MissingNodes = since, until, s.missingNodes(spec, selected, pods)
-	if len(result.records) > 0 && (wanted.Execution != nil || filter.GetTraceId() != "") {
+	if len(result.records) > 0 && result.more {
+		reply.Next = cursorAfter(cursor, reply, wanted.Slowest).String()
+	}
+
+	if cursor == nil && len(result.records) > 0 && (wanted.Execution != nil || filter.GetTraceId() != "") {
 		reply.Path = x.follow(ctx, all, result.records[0])
 	}
 	return reply, nil
@@ -153,10 +176,12 @@ func (x recordSearch) search(ctx context.Context, servers []inventory.Server, r 
 		for _, rec := range reply.GetRecords() {
 			f.records = append(f.records, x.recordOf(servers[i], rec))
 		}
-		if n := len(reply.GetRecords()); n > 0 && uint64(n) < reply.GetMatched() {
+		if len(reply.GetRecords()) > 0 && hasMore(reply) {
+			f.more = true
 			cuts = append(cuts, f.records[len(f.records)-1])
 		}
-		slices.SortFunc(f.records, compare)
+		slices.SortStableFunc(f.records, compare)
+		f.more = f.more || len(f.records) > int(r.GetLimit())
 		f.records = slices.Delete(f.records, min(len(f.records), int(r.GetLimit())), len(f.records))
 		for _, g := range reply.GetGroups() {
 			f.addGroup(g)
@@ -181,7 +206,24 @@ func (x recordSearch) ask(
 	r = proto.CloneOf(r)
 	r.Namespace, r.Pod, r.Instance = server.Pod.Namespace, server.Pod.Name, server.Instance.GetId()
 	r.NotBefore, r.NoText = timestamppb.New(x.period.created), x.period.hidesTexts(server)
-	return x.agents.SearchRecords(ctx, server.Pod.Spec.NodeName, r)
+	x.cursor.narrow(r, server.Name)
+
+	reply, err := x.agents.SearchRecords(ctx, server.Pod.Spec.NodeName, r)
+	if err != nil {
+		return nil, err
+	}
+	if reply.More == nil && needsCurrentAgent(r) {
+		return nil, errOlderAgent
+	}
+
+	return reply, nil
+}
+
+func hasMore(reply *agentpb.SearchRecordsReply) bool {
+	if reply.More == nil {
+		return uint64(len(reply.GetRecords())) < reply.GetMatched()
+	}
+	return reply.GetMore()
 }
 
 func (x recordSearch) recordOf(server inventory.Server, rec *agentpb.Record) query.Record {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,6 +41,10 @@ type stores struct {
 	noTraces bool
 	// room is the number of records that fit into a reply, or 0 for all.
 	room int
+	// current makes the agents know positions. Their records must be sorted from the latest.
+	current bool
+	// sent counts the records in all replies.
+	sent atomic.Int64
 }
 
 func (*stores) Status(string) (fleet.Status, error) {
@@ -56,6 +61,10 @@ func (s *stores) SearchRecords(_ context.Context, node string, r *agentpb.Search
 		return nil, &fleet.Error{Node: node, Reason: fleet.Unreachable}
 	}
 	reply := &agentpb.SearchRecordsReply{NoTraces: s.noTraces, Gaps: []*agentpb.RecordGap{{Kind: "slow", Reason: "rate", Count: 7}}}
+	if s.current {
+		return s.page(r), nil
+	}
+
 	for _, x := range s.records[r.GetPod()] {
 		end, first := x.GetTime().AsTime(), x.GetTime().AsTime()
 		if r.GetRunning() {

@@ -99,7 +99,8 @@ func (p *recordsPage) download(format string) (Main, error) {
 	switch format {
 	case "csv":
 		content.WriteString("\ufeff") // without it, Excel does not read the file as UTF-8
-		err := p.reply.WriteCSV(&content)
+		page := func(context.Context, v1alpha1.DiagnosticQuerySpec) (*query.Records, error) { return p.reply, nil }
+		_, err := query.ExportCSV(context.Background(), &content, page, v1alpha1.DiagnosticQuerySpec{Records: &v1alpha1.RecordSearch{}}, 1, func(int, int) {})
 		return download(name, "text/csv", content.String()), err
 	case "json":
 		err := json.NewEncoder(&content).Encode(p.reply)

@@ -217,14 +217,28 @@ spec:
                 description: records is the search of a query of type Records. Unlike
                   the reply, it is not encrypted.
                 properties:
+                  application:
+                    description: application is the name that a client has given itself.
+                    maxLength: 256
+                    type: string
                   before:
                     description: before omits the records that ended at or after this
-                      time. It selects the next page.
+                      time.
                     format: date-time
                     type: string
                   client:
                     description: client is an address, an address with a port, or
                       a network in CIDR notation.
+                    maxLength: 256
+                    type: string
+                  cursor:
+                    description: cursor selects the next page. It is the value of
+                      next in the previous reply.
+                    maxLength: 1024
+                    type: string
+                  database:
+                    description: database is the name of a database in the server,
+                      or of a schema in MySQL.
                     maxLength: 256
                     type: string
                   error:
@@ -238,9 +252,18 @@ spec:
                     type: string
                   groupBy:
                     description: groupBy sums up the records by kind, digest, user,
-                      client, table, error, rule or tag:NAME.
+                      client, database, application, table, error, rule or tag:NAME.
                     items:
                       maxLength: 64
+                      type: string
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  inGroup:
+                    description: inGroup selects the records of one group, with DIMENSION=KEY
+                      for each of its dimensions.
+                    items:
+                      maxLength: 321
                       type: string
                     maxItems: 4
                     type: array
@@ -290,6 +313,10 @@ spec:
                       them across gateways and shards.
                     maxLength: 256
                     type: string
+                  uncounted:
+                    description: uncounted makes a page faster, but its number of
+                      matches is then too low.
+                    type: boolean
                   user:
                     description: user is a login or a role.
                     maxLength: 256

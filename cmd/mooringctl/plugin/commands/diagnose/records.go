@@ -1,10 +1,8 @@
 package diagnose
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -47,11 +45,18 @@ func NewRecordsCommand(c *plugin.Client) *cobra.Command {
 		if err := f.apply(r); err != nil {
 			return err
 		}
-		reply, err := r.searchRecords(ctx, f.limit)
+
+		show := r.printRecords
+		if r.Format == "csv" {
+			show = r.exportRecords
+		}
+
+		reply, err := show(ctx, f.limit)
 		if err != nil {
 			return err
 		}
-		return cmp.Or(r.showRecords(reply), incomplete(reply.Failures()))
+
+		return incomplete(reply.Failures())
 	})
 	f.addFlags(cmd, time.Hour)
 	flags, s := cmd.Flags(), &f.search
@@ -61,6 +66,8 @@ func NewRecordsCommand(c *plugin.Client) *cobra.Command {
 	// kubectl's --user selects a user of the kubeconfig.
 	flags.StringVar(&s.User, "db-user", "", "login or role in the database")
 	flags.StringVar(&s.Client, "client", "", "client's IP address, address with a port, or network in CIDR notation")
+	flags.StringVar(&s.Database, "db-name", "", "database in the server, or schema in MySQL")
+	flags.StringVar(&s.Application, "application", "", "name that the client has given itself, such as application_name")
 	flags.StringVar(&s.Table, "table", "", "table, such as cards or billing.cards; * stands for any characters")
 	flags.StringVar(&s.Error, "error", "", "error code, such as 40P01 or 1213")
 	flags.StringArrayVar(&s.Tags, "tag", nil, "business tag as NAME=VALUE; can be repeated")
@@ -82,7 +89,7 @@ func (f *recordFlags) apply(r *request) error {
 		return err
 	}
 	most := maxRecords
-	if f.search.Slowest || len(f.search.GroupBy) > 0 {
+	if len(f.search.GroupBy) > 0 {
 		most = v1alpha1.MaxRecords
 	}
 	if f.limit < 1 || f.limit > most {
@@ -103,44 +110,36 @@ func (f *recordFlags) apply(r *request) error {
 	return nil
 }
 
-// searchRecords requests one page after another, because a reply has a limited size.
-func (r *request) searchRecords(ctx context.Context, limit int) (all *query.Records, _ error) {
-	search := r.spec.Records
-	for missing := limit; ; {
-		page := &query.Records{}
-		search.Limit = int32(min(missing, v1alpha1.MaxRecords))
-		if err := r.do(ctx, page); err != nil {
-			return nil, err
-		}
-		found := page.Records
-		more := missing > len(found) && len(found) > 0 && uint64(len(found)) < page.Matched && !search.Slowest
-		if more {
-			// The next page repeats the last time, which further records may have.
-			last := found[len(found)-1].End()
-			search.Before = &metav1.MicroTime{Time: last}
-			if i := slices.IndexFunc(found, func(x query.Record) bool { return x.End().Equal(last) }); i > 0 {
-				found, search.Before.Time = found[:i], last.Add(time.Microsecond)
-			}
-		}
-		if all == nil {
-			all, page.Records = page, nil
-			r.spec.At = cmp.Or(r.spec.At, &metav1.Time{Time: page.To.Truncate(time.Second).Add(time.Second)})
-		} else {
-			all.AddFailures(page)
-		}
+// askRecords is a query.RecordSource. The timeout applies to each page.
+func (r *request) askRecords(ctx context.Context, spec v1alpha1.DiagnosticQuerySpec) (*query.Records, error) {
+	forPage := *r
+	forPage.spec = spec
 
-		all.Records, missing = append(all.Records, found...), missing-len(found)
-		if !more {
-			return all, nil
-		}
-	}
+	page := &query.Records{}
+	return page, forPage.do(ctx, page)
 }
 
-func (r *request) showRecords(reply *query.Records) error {
-	if r.Format == "csv" {
-		return reply.WriteCSV(r.Out)
+func (r *request) exportRecords(ctx context.Context, limit int) (*query.Records, error) {
+	bar := screen.NewBar(r.ErrOut)
+	defer bar.Close()
+
+	// Rows on a terminal show the progress themselves.
+	toTerminal := screen.NewBar(r.Out).Terminal()
+
+	return query.ExportCSV(ctx, r.Out, r.askRecords, r.spec, limit, func(written, total int) {
+		if !toTerminal && written < total {
+			bar.Show(screen.Progress{Percent: 100 * written / total, Step: fmt.Sprintf("%d of %d records", written, total)})
+		}
+	})
+}
+
+func (r *request) printRecords(ctx context.Context, limit int) (*query.Records, error) {
+	reply, err := query.AllRecords(ctx, r.askRecords, r.spec, limit)
+	if err != nil {
+		return nil, err
 	}
-	return r.Print(reply, func() error {
+
+	return reply, r.Print(reply, func() error {
 		view := screen.Records{Columns: screen.Columns(r.Out, 110), Zone: time.Local, Wide: r.Format == "wide"}
 		_, err := fmt.Fprint(r.Out, screen.Sections(view.Sections(reply)...))
 		return err

@@ -3,6 +3,7 @@ package diagnose_test
 import (
 	"encoding/csv"
 	"encoding/json"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -22,18 +23,20 @@ import (
 func withRecords(t *testing.T, n int, user string) *plugintest.Cluster {
 	c := plugintest.NewCluster(t, interceptor.Funcs{})
 	c.Records = func(spec v1alpha1.DiagnosticQuerySpec) (reply query.Records) {
-		for i := range n {
-			end := time.Unix(1e9-int64(i/3), 0)
-			if before := spec.Records.Before; before != nil && !end.Before(before.Time) {
-				continue
-			}
-
-			reply.Matched++
-			if len(reply.Records) < int(spec.Records.Limit) {
-				x := &agentpb.Record{Time: timestamppb.New(end), User: user, Rows: uint64(i), Tags: map[string]string{"route": user}}
-				reply.Records = append(reply.Records, query.Record{Member: "orders-0", Record: query.Message[*agentpb.Record]{Value: x}})
-			}
+		first, _ := strconv.Atoi(spec.Records.Cursor) // it is empty on the first page
+		next := min(n, first+int(spec.Records.Limit))
+		for i := first; i < next; i++ {
+			x := &agentpb.Record{Time: timestamppb.New(time.Unix(1e9-int64(i/3), 0)), User: user, Rows: uint64(i), Tags: map[string]string{"route": user}}
+			reply.Records = append(reply.Records, query.Record{Member: "orders-0", Record: query.Message[*agentpb.Record]{Value: x}})
 		}
+
+		if !spec.Records.Uncounted {
+			reply.Matched = uint64(n)
+		}
+		if next < n {
+			reply.Next = strconv.Itoa(next)
+		}
+
 		reply.Members = []query.SearchedMember{{Name: "orders-0", Notes: []string{"something is missing"}}}
 		return reply
 	}
@@ -92,7 +95,7 @@ func TestRecordsFailsForAGapOnAnyPage(t *testing.T) {
 	page := c.Records
 	c.Records = func(spec v1alpha1.DiagnosticQuerySpec) query.Records {
 		reply := page(spec)
-		if spec.Records.Before != nil {
+		if spec.Records.Cursor != "" {
 			reply.Members[0].Incomplete = true
 			reply.Members[0].Gaps = []query.Message[*agentpb.RecordGap]{{Value: &agentpb.RecordGap{Reason: agentpb.GapDamaged}}}
 		}
