@@ -102,7 +102,7 @@ readonly servers_module="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)/dbservers
 readonly servers_programs=(ferretdb mysqlserver)
 
 # Installed from conda-forge for the tests, a folder for each.
-readonly engine_releases=(mysql-8.0 mysql-8.4 mysql-9 mongodb-7.0 mongodb-8)
+readonly engine_releases=(mysql-5.7 mysql-8.0 mysql-8.4 mysql-9 mongodb-7.0 mongodb-8)
 
 # Client libraries for the tests in cmd/test/drivers, from conda-forge, npm and Debian.
 readonly driver_conda_packages=(python=3.13 django=6 psycopg=3 sqlalchemy=2 pymysql=1 pymongo=4 redis-py=7 nodejs=22 openjdk=17)
@@ -632,7 +632,7 @@ engines() {
 	for name in "${engine_releases[@]}"; do
 		release=${name#*-} place=$cache/servers/$name
 		case $name in
-		mysql-*) packages=("mysql-server=$release" "mysql-client=$release") ;;
+		mysql-[89]*) packages=("mysql-server=$release" "mysql-client=$release") ;;
 		*) packages=("${name%%-*}=$release") ;;
 		esac
 		stamp=$(stamp_of "${packages[@]}")

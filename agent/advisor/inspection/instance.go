@@ -338,6 +338,7 @@ func (x *instance) inputOf(in *state.InstanceStatus, facts *catalog.Facts, own s
 	}
 	x.takeBrief(facts, now)
 	input.Idle = x.takeIndexes(facts, now)
+	input.EarlierSequences = x.takeSequences(facts, now)
 	input.Access = x.logins.access(rules.Listed(input), now)
 	return input
 }

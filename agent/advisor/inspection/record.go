@@ -36,6 +36,8 @@ type record struct {
 	Settings map[string]string   `json:"settings,omitempty"`
 	Accounts map[string]string   `json:"accounts,omitempty"`
 	Indexes  map[uint64]indexUse `json:"indexes,omitempty"`
+	// Sequences is by the hash of the name.
+	Sequences map[uint64]sequenceReadings `json:"sequences,omitempty"`
 	// Access is set only in the file.
 	Access *rules.Access `json:"access,omitempty"`
 }

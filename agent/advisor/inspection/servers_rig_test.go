@@ -243,11 +243,12 @@ func (s *server) violate(violations []violation) {
 	}
 }
 
-// requireDefaults names the checks that fail or are unknown on a new server.
+// requireDefaults names the checks that fail or are unknown on a new server. It ignores the one that depends on the date.
 func (s *server) requireDefaults(failed, unknown []string) {
 	s.t.Helper()
 	reply := s.inspect()
 	require.Empty(s.t, reply.Unavailable)
+	reply.Checks = slices.DeleteFunc(reply.Checks, func(c *agentpb.CheckResult) bool { return c.Name == "supported-version" })
 	require.Equal(s.t, failed, namesWith(reply, agentpb.CheckFailed), "%v", reply.Checks)
 	require.Equal(s.t, unknown, namesWith(reply, agentpb.CheckUnknown), "%v", reply.Checks)
 }

@@ -125,12 +125,14 @@ func TestOnPostgreSQL(t *testing.T) {
 	setRules("")
 	s.awaitArchive()
 	s.track()
-	s.requireDefaults(nil, []string{"no-password", "unused-allowlist", "log-archiving"})
+	unprotected := []string{"tls", "checksums"}
+	s.requireDefaults(unprotected, []string{"no-password", "unused-allowlist", "log-archiving"})
 	require.Contains(t, checkOf(t, s.inspect(), "no-password").Remedy, "mooring.client_rules, as in deploy/probes/inspection/postgresql.sql")
 	s.admin = inPostgres
 	s.grant("inspection/postgresql.sql")
 	s.admin = inShop
-	s.requireDefaults(nil, nil)
+	s.grant("inspection/postgresql.sql")
+	s.requireDefaults(unprotected, nil)
 
 	setRules("+host all ldap 127.0.0.0/8 ldap ldapserver=127.0.0.1 ldapbasedn=x ldapbinddn=y ldapbindpasswd=" + secret)
 	s.set(expecting("archive_command", "x"))
@@ -261,11 +263,11 @@ host all all all scram-sha-256`)
 	}}).Administration
 	defaults := setting{limit: 256 << 20, policy: &policy{OperatorAccounts: admin.Accounts, Sources: admin.Sources}}
 	s.set(defaults)
-	s.requireDefaults(nil, nil)
+	s.requireDefaults([]string{"tls", "checksums"}, nil)
 
 	defaults.grade = state.GradeCore
 	s.set(defaults)
-	s.requireDefaults([]string{"replication-safety"}, nil)
+	s.requireDefaults([]string{"replication-safety", "tls", "checksums"}, nil)
 	require.Contains(t, checkOf(t, s.inspect(), "replication-safety").Items[0].Remedy, "in spec.postgresql.synchronous of the Cluster")
 }
 
@@ -380,17 +382,18 @@ func innoDB() []violation {
 	}
 }
 
-var schemaChecks = []string{"primary-keys", "duplicate-indexes", "unused-indexes", "stale-statistics", "full-scans"}
+var schemaChecks = []string{"primary-keys", "sequences", "crash-safe-tables", "bloat", "duplicate-indexes", "unused-indexes", "stale-statistics", "full-scans"}
 
 func TestOnMariaDB(t *testing.T) {
 	s := startMariaDB(t, "--report-password=123456789")
 	s.track()
 	own := setting{policy: &policy{OperatorAccounts: []string{"admin"}}}
 	s.set(own)
-	s.requireDefaults(nil, slices.Concat([]string{"no-password", "superuser-logins", "unused-accounts"}, schemaChecks))
+	unprotected := []string{"tls", "point-in-time-recovery"}
+	s.requireDefaults(unprotected, slices.Concat([]string{"no-password", "superuser-logins", "dangerous-privileges", "unused-accounts"}, schemaChecks))
 	require.Contains(t, checkOf(t, s.inspect(), "primary-keys").Remedy, "REFERENCES on *.*, as in deploy/probes/inspection/mariadb.sql")
 	s.grant("inspection/mariadb.sql")
-	s.requireDefaults(nil, nil)
+	s.requireDefaults(unprotected, nil)
 
 	s.set(expecting("report_password", "1"))
 	require.Equal(t, agentpb.CheckUnknown, checkOf(t, s.inspect(), "expected-settings").Result)

@@ -31,6 +31,8 @@ type Input struct {
 	*catalog.Facts
 	Access   *Access
 	Workload *Workload
+	// EarlierSequences has a reading of some sequences, by their SequenceName.
+	EarlierSequences map[string]SequenceReading
 	// Idle has the time since which an index is known to be unused, by its IndexName.
 	Idle map[string]time.Time
 }

@@ -33,7 +33,8 @@ func collection(schema, name string) string {
 
 // account returns an account's name in SQL.
 func (in *Input) account(a catalog.Account) string {
-	if in.Engine == state.PostgreSQL {
+	isMariaDBRole := in.Engine == state.MariaDB && a.Host == "" && !a.CanLogin
+	if in.Engine == state.PostgreSQL || isMariaDBRole {
 		return in.identifier(a.Name)
 	}
 	return in.identifier(a.Name) + "@" + in.identifier(a.Host)
@@ -66,6 +67,8 @@ func (in *Input) set(name, value string) string {
 		return fmt.Sprintf("configure %s in %s, from which the operator derives it", name, sources[name])
 	case sources["settings"] != "":
 		return fmt.Sprintf("set %s to %s in %s", name, literal, sources["settings"])
+	case in.Settings[name].CommandLine:
+		return fmt.Sprintf("set %s to %s in the server's arguments, which override its configuration, and restart", name, literal)
 	case slices.Contains(needRestart, name):
 		return inFile
 	case in.Engine == state.PostgreSQL && in.Settings[name].Restart:

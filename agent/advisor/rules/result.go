@@ -88,6 +88,9 @@ func (r *result) lacks(gap catalog.Gap) { r.gap, r.Incomplete = cmp.Or(r.gap, &g
 
 // add records a violation.
 func (r *result) add(object, remedy, format string, args ...any) *agentpb.CheckItem {
+	if len(remedy) > maxText { // a part of a script can do harm
+		remedy = ""
+	}
 	item := &agentpb.CheckItem{Object: clean(object), Evidence: clean(fmt.Sprintf(format, args...)), Remedy: clean(remedy)}
 	r.Items = append(r.Items, item)
 	return item

@@ -59,9 +59,11 @@ func TestEveryRuleIsDocumentedAndCanBeExempt(t *testing.T) {
 func TestNothingPassesWithoutFacts(t *testing.T) {
 	for _, engine := range all {
 		in := input(engine)
+		in.Version = ""
 		in.Access.Since, in.Workload.Unread = time.Time{}, &catalog.Gap{Reason: "unread", Remedy: "grant it"}
 		for _, part := range []catalog.Part{
 			catalog.Settings, catalog.Sessions, catalog.Accounts, catalog.Passwords, catalog.Allowlist, catalog.Tables, catalog.Archiving,
+			catalog.Slots, catalog.Prepared,
 		} {
 			in.Gaps[part] = *in.Workload.Unread
 		}
@@ -83,8 +85,8 @@ func TestRequirementsFollowGradeAndTopology(t *testing.T) {
 		{state.PostgreSQL, state.GradeLongTail, []string{"fsync", "off"}, true},
 		{state.PostgreSQL, state.GradeLongTail, []string{"fsync", "on", "synchronous_commit", "off"}, false},
 		{state.PostgreSQL, "", []string{"synchronous_commit", "local"}, false},
-		{state.MySQL, state.GradeImportant, []string{flush, "0", "wsrep_on", "ON"}, false},
-		{state.MySQL, state.GradeCore, []string{flush, "0", "wsrep_on", "ON"}, true},
+		{state.MySQL, state.GradeImportant, []string{flush, "0", "wsrep_on", "ON", "wsrep_provider", "libgalera_smm.so"}, false},
+		{state.MySQL, state.GradeCore, []string{flush, "0", "wsrep_on", "ON", "wsrep_provider", "libgalera_smm.so"}, true},
 		{state.MariaDB, state.GradeCore, []string{"sync_binlog", "0", "log_bin", "OFF"}, false},
 		{state.MariaDB, "", []string{"sync_binlog", "0", "log_bin", "ON"}, true},
 		{state.Redis, state.GradeCore, []string{"save", "", "appendonly", "no", "maxmemory-policy", "allkeys-lru"}, false},

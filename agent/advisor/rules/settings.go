@@ -35,13 +35,17 @@ var (
 	mongodb = []state.Engine{state.MongoDB}
 )
 
-func isReplica(in *Input) bool { return in.Role == state.RoleReplica && !in.is("wsrep_on", "on") }
+func inGalera(in *Input) bool {
+	return state.IsGalera(in.Settings["wsrep_provider"].Value, in.Settings["wsrep_on"].Value)
+}
+
+func isReplica(in *Input) bool { return in.Role == state.RoleReplica && !inGalera(in) }
 
 func mayBePrimary(in *Input) bool { return in.Role != state.RoleReplica }
 
 // standsAlone is false where a group has each commit before the client learns of it.
 func standsAlone(in *Input) bool {
-	return !in.is("wsrep_on", "on") && in.Settings["group_replication_group_name"].Value == ""
+	return !inGalera(in) && in.Settings["group_replication_group_name"].Value == ""
 }
 
 func hasBinlog(in *Input) bool { return in.is("log_bin", "on") && standsAlone(in) }

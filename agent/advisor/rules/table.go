@@ -20,11 +20,13 @@ type rule struct {
 }
 
 var (
-	postgres  = []state.Engine{state.PostgreSQL}
-	mysqlLike = []state.Engine{state.MySQL, state.MariaDB}
-	stored    = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB}
-	sql       = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.TiDB}
-	indexed   = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.TiDB, state.MongoDB}
+	postgres     = []state.Engine{state.PostgreSQL}
+	mysqlLike    = []state.Engine{state.MySQL, state.MariaDB}
+	stored       = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB}
+	sql          = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.TiDB}
+	indexed      = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.TiDB, state.MongoDB}
+	mysqlDialect = []state.Engine{state.MySQL, state.MariaDB, state.TiDB}
+	dated        = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.Redis, state.MongoDB}
 	// The copies of TiDB are in TiKV.
 	replicating = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.Redis, state.MongoDB}
 	all         = []state.Engine{state.PostgreSQL, state.MySQL, state.MariaDB, state.TiDB, state.Redis, state.MongoDB}
@@ -38,14 +40,25 @@ var table = []rule{
 	{"replication-safety", agentpb.GroupSettings, replicating, parts(catalog.Settings), enforce(replicationSafety)},
 	{"memory-settings", agentpb.GroupSettings, all, nil, memorySettings},
 	{"expected-settings", agentpb.GroupSettings, all, parts(catalog.Settings), expectedSettings},
+	{"supported-version", agentpb.GroupSettings, dated, nil, supportedVersion},
+	{"tls", agentpb.GroupSettings, stored, parts(catalog.Settings), enforce(encryption)},
+	{"checksums", agentpb.GroupSettings, stored, parts(catalog.Settings), enforce(checksums)},
+	{"strict-mode", agentpb.GroupSettings, mysqlDialect, parts(catalog.Settings), strictMode},
 
 	{"no-password", agentpb.GroupAccounts, all, nil, noPassword},
 	{"superuser-logins", agentpb.GroupAccounts, all, parts(catalog.Accounts, catalog.Sessions), superuserLogins},
+	{"dangerous-privileges", agentpb.GroupAccounts, stored, parts(catalog.Accounts, catalog.Privileges), dangerousPrivileges},
 	{"unused-accounts", agentpb.GroupAccounts, all, parts(catalog.Accounts, catalog.Sessions), unusedAccounts},
 	{"unused-allowlist", agentpb.GroupAccounts, all, parts(catalog.Allowlist), unusedAllowlist},
 	{"new-networks", agentpb.GroupAccounts, all, nil, newNetworks},
 
 	{"primary-keys", agentpb.GroupSchema, sql, parts(catalog.Tables), primaryKeys},
+	{"sequences", agentpb.GroupSchema, sql, parts(catalog.Tables, catalog.Sequences), sequences},
+	{"crash-safe-tables", agentpb.GroupSchema, stored, parts(catalog.Tables), crashSafeTables},
+	{"vacuum", agentpb.GroupSchema, postgres, parts(catalog.Settings, catalog.Tables), vacuum},
+	{"bloat", agentpb.GroupSchema, stored, parts(catalog.Tables, catalog.FreeSpace), bloat},
+	{"invalid-indexes", agentpb.GroupSchema, postgres, parts(catalog.Tables), invalidIndexes},
+	{"unindexed-foreign-keys", agentpb.GroupSchema, postgres, parts(catalog.Tables, catalog.References), unindexedForeignKeys},
 	{"duplicate-indexes", agentpb.GroupSchema, indexed, parts(catalog.Tables), duplicateIndexes},
 	{"unused-indexes", agentpb.GroupSchema, indexed, parts(catalog.Tables), unusedIndexes},
 	{"stale-statistics", agentpb.GroupSchema, sql, parts(catalog.Tables, catalog.Modified), staleStatistics},
@@ -60,6 +73,9 @@ var table = []rule{
 	{"large-transactions", agentpb.GroupWorkload, sql, nil, largeTransactions},
 	{"full-scans", agentpb.GroupWorkload, indexed, parts(catalog.Tables), fullScans},
 	{"wide-joins", agentpb.GroupWorkload, sql, nil, wideJoins},
+	{"prepared-transactions", agentpb.GroupWorkload, stored, parts(catalog.Prepared), preparedTransactions},
+	{"replication-slots", agentpb.GroupWorkload, postgres, parts(catalog.Slots), replicationSlots},
 
 	{"log-archiving", agentpb.GroupBackups, postgres, parts(catalog.Archiving), logArchiving},
+	{"point-in-time-recovery", agentpb.GroupBackups, stored, parts(catalog.Settings), enforce(pointInTimeRecovery)},
 }

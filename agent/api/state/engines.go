@@ -144,3 +144,9 @@ func (e Engine) Facts() (EngineFacts, bool) {
 
 // Wire returns the engine's protocol. It returns "" if the engine or its protocol is not supported.
 func (e Engine) Wire() Wire { return e.row().facts.Wire }
+
+// IsGalera reports whether a server is a Galera node, from its global variables wsrep_provider and wsrep_on. Percona
+// XtraDB Cluster has the latter only for sessions.
+func IsGalera(provider, on string) bool {
+	return provider != "" && provider != "none" && on != "OFF"
+}

@@ -46,6 +46,7 @@ type Table struct {
 	// Database is set for PostgreSQL. Keyless is true if the table could have a primary key, and has none.
 	Database                        string
 	Keyless, Partitioned, Partition bool
+	Storage
 }
 
 // Class groups the types of columns by how they can be indexed.

@@ -13,7 +13,9 @@ import (
 // Facts is what an inspection has read from one server.
 type Facts struct {
 	// Engine is the result of Catalog. It is MariaDB also for one that was declared as MySQL.
-	Engine   state.Engine
+	Engine state.Engine
+	// Fork is Valkey if that is what answers as Redis, and otherwise "".
+	Fork     state.Engine
 	Version  string
 	Settings map[string]Setting
 	// Overrides has the values of PostgreSQL's synchronous_commit for single databases and roles.
@@ -29,6 +31,7 @@ type Facts struct {
 	CountedSince time.Time
 	// Archiver is nil if the server does not archive its log.
 	Archiver *Archiver
+	Risks    Risks
 	// Gaps has the parts that are missing or incomplete.
 	Gaps map[Part]Gap
 }
@@ -48,6 +51,13 @@ const (
 	Modified  Part = "counts of changed rows"
 	Routines  Part = "triggers and procedures"
 	Archiving Part = "archiver statistics"
+
+	Privileges Part = "privileges"
+	Sequences  Part = "values of sequences"
+	References Part = "foreign keys"
+	FreeSpace  Part = "widths of rows"
+	Slots      Part = "replication slots"
+	Prepared   Part = "prepared transactions"
 )
 
 // Gap says why a part is incomplete, and how to complete it. It contains no text from the server.
@@ -63,6 +73,8 @@ type Setting struct {
 	Value, Native string
 	// Own is true if members differ in it by design, and Restart if PostgreSQL changes it only at its start.
 	Own, Restart bool
+	// CommandLine is true if PostgreSQL has it from an argument.
+	CommandLine bool
 }
 
 // Override replaces a setting in the sessions of a role, a database or both.
@@ -83,8 +95,14 @@ type Account struct {
 	CanLogin, NoPassword bool
 	// Superuser is true if it has or can assume all privileges, also through a role.
 	Superuser bool
-	// roles has the IDs of those that were granted to it.
-	roles []string
+	// Roles has the IDs of those that were granted to it.
+	Roles []string
+	// Privileges are those of its own that apply to the whole server and can do harm, such as FILE or CREATEROLE.
+	Privileges []string
+	// SystemGrant is the database pattern through which it may write to the schema mysql, or "".
+	SystemGrant string
+	// HasSchemaGrants is true if it has privileges on single databases of MySQL.
+	HasSchemaGrants bool
 }
 
 // ID is unique among the accounts of a server.
@@ -95,7 +113,7 @@ func inheritSuperuser(all []Account) {
 	members := map[string][]*Account{}
 	var queue []*Account
 	for i := range all {
-		for _, role := range all[i].roles {
+		for _, role := range all[i].Roles {
 			members[role] = append(members[role], &all[i])
 		}
 		if all[i].Superuser {

@@ -30,8 +30,8 @@ var mysqlList = list(`
 	query_cache_type read_buffer_size read_rnd_buffer_size require_secure_transport skip_name_resolve slave_exec_mode
 	slave_parallel_threads slave_parallel_workers slave_skip_errors slow_query_log sort_buffer_size sql_mode sql_require_primary_key
 	sync_binlog table_definition_cache table_open_cache thread_cache_size time_zone tls_version tmp_table_size transaction_isolation
-	tx_isolation unique_checks userstat wait_timeout wsrep_on`, `
-	group_replication_group_name read_only rpl_semi_sync_master_enabled rpl_semi_sync_source_enabled super_read_only`)
+	tx_isolation unique_checks userstat wait_timeout wsrep_on wsrep_provider have_ssl innodb_checksum_algorithm partial_revokes`, `
+	group_replication_group_name read_only rpl_semi_sync_master_enabled rpl_semi_sync_source_enabled ssl_cert super_read_only`)
 
 var listedSettings = map[state.Engine]listed{
 	state.PostgreSQL: list(`

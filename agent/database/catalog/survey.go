@@ -192,16 +192,22 @@ func (s *survey) read(part Part, query func(*survey) error) {
 var grants = map[state.Engine]map[Part]string{
 	state.PostgreSQL: {
 		Allowlist: "create the function mooring.client_rules", Archiving: "grant EXECUTE on pg_ls_archive_statusdir",
+		Sequences: "create the function mooring.sequence_value in every database",
+		FreeSpace: "create the function mooring.row_width in every database",
 	},
 	state.MySQL: {
 		Accounts: "create the view mooring.accounts", Tables: "grant REFERENCES on *.*", Modified: "grant PROCESS",
-		IndexUse: "grant SELECT on performance_schema.table_io_waits_summary_by_index_usage",
-		Routines: "create the function mooring.routines",
+		IndexUse:   "grant SELECT on performance_schema.table_io_waits_summary_by_index_usage",
+		Routines:   "create the function mooring.routines",
+		Privileges: "create or replace the view mooring.accounts",
+		Prepared:   "grant PROCESS",
 	},
 	state.MariaDB: {
 		Accounts: "create the view mooring.accounts", Tables: "grant REFERENCES on *.*", Modified: "grant PROCESS",
-		IndexUse: "grant SELECT on performance_schema.table_io_waits_summary_by_index_usage",
-		Routines: "create the function mooring.routines",
+		IndexUse:   "grant SELECT on performance_schema.table_io_waits_summary_by_index_usage",
+		Routines:   "create the function mooring.routines",
+		Privileges: "create or replace the view mooring.accounts",
+		Prepared:   "grant PROCESS",
 	},
 	state.TiDB: {
 		Accounts: "create the view mooring.accounts", Tables: "grant REFERENCES on *.*",

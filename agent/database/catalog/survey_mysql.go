@@ -34,11 +34,13 @@ WHERE ID <> CONNECTION_ID() AND HOST <> '' AND COMMAND NOT IN ('Daemon', 'Connec
 // These take a schema and the names of some of its tables. The first column is the table.
 const (
 	mysqlPage      = ` WHERE TABLE_SCHEMA = ? AND TABLE_NAME IN (%s)`
-	mysqlPageSizes = `SELECT TABLE_NAME, TABLE_TYPE, TABLE_ROWS, DATA_LENGTH + INDEX_LENGTH, CREATE_OPTIONS
+	mysqlPageSizes = `SELECT TABLE_NAME, TABLE_TYPE, TABLE_ROWS, DATA_LENGTH + INDEX_LENGTH, CREATE_OPTIONS,
+ENGINE, ROW_FORMAT, DATA_FREE, AUTO_INCREMENT
 FROM information_schema.TABLES` + mysqlPage
 	mysqlPageKeys = `SELECT TABLE_NAME, INDEX_NAME, COLUMN_NAME, NON_UNIQUE, INDEX_TYPE, CONCAT_WS(' ', COLLATION, SUB_PART), HIDDEN
 FROM information_schema.STATISTICS` + mysqlPage + ` ORDER BY TABLE_NAME, INDEX_NAME, SEQ_IN_INDEX`
-	mysqlPageReferences = `SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME FROM information_schema.KEY_COLUMN_USAGE` + mysqlPage + `
+	mysqlPageReferences = `SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME,
+REFERENCED_TABLE_SCHEMA, REFERENCED_TABLE_NAME, REFERENCED_COLUMN_NAME FROM information_schema.KEY_COLUMN_USAGE` + mysqlPage + `
 AND REFERENCED_TABLE_NAME IS NOT NULL AND ORDINAL_POSITION = 1`
 	mysqlPageScans = `SELECT OBJECT_NAME, INDEX_NAME, COUNT_STAR FROM performance_schema.table_io_waits_summary_by_index_usage
 WHERE OBJECT_TYPE = 'TABLE' AND OBJECT_SCHEMA = ? AND OBJECT_NAME IN (%s) AND COUNT_STAR > 0`
@@ -98,12 +100,17 @@ func mysqlSessions(s *survey) error {
 
 func surveyMySQL(s *survey) {
 	s.read(Accounts, mysqlAccounts)
+	if s.Engine != state.TiDB {
+		s.read(Privileges, mysqlPrivileges)
+		s.read(Prepared, mysqlPrepared)
+	}
 	if s.Engine != state.TiDB && (slices.Contains(s.Features, Triggers) || slices.Contains(s.Features, Procedures)) {
 		s.read(Routines, mysqlRoutines)
 	}
-	t := &mysqlTables{survey: s, memory: s.Budget.Memory(), pageSize: firstPage}
+	t := &mysqlTables{survey: s, memory: s.Budget.Memory(), pageSize: firstPage, referenced: map[Name][]string{}}
 	s.read(IndexUse, t.chooseScans)
 	s.read(Tables, t.readSchemas)
+	t.relate()
 	if gap, incomplete := s.Gaps[Tables]; incomplete && s.Engine != state.TiDB { // InnoDB's view opens all tables
 		s.Gaps[Modified] = gap
 		return
@@ -136,7 +143,7 @@ func mysqlAccounts(s *survey) error {
 	for _, row := range rows {
 		err = s.addAccount(Account{
 			Name: row.Name, Host: row.Host, CanLogin: row.CanLogin, NoPassword: row.NoPassword, Superuser: row.Superuser,
-			roles: strings.Split(row.Roles, "\n"),
+			Roles: strings.Split(row.Roles, "\n"),
 		})
 	}
 	return err
@@ -199,6 +206,8 @@ type mysqlTables struct {
 	// memory is what further tables may add to the server's caches. pageSize is the number of tables in the next page.
 	memory   int64
 	pageSize int
+	// referenced has the columns to which foreign keys refer.
+	referenced map[Name][]string
 	// The page has some tables of one schema.
 	schema string
 	names  []string
@@ -243,6 +252,7 @@ func (t *mysqlTables) readSchemas(s *survey) error {
 	if len(schemas) > maxTables {
 		return tooMany(maxTables, "schemas")
 	}
+	s.Risks.Schemas = schemas
 	for _, schema := range schemas {
 		t.schema = schema
 		if err := t.readSchema(); err != nil {
@@ -304,14 +314,7 @@ var errLockedTable = cutBy("some tables are locked or too slow to open, and were
 
 func (t *mysqlTables) readPage() error {
 	t.byName = map[string]*Table{}
-	type tableRow struct {
-		Table   string
-		Type    string
-		Rows    string
-		Bytes   string
-		Options string
-	}
-	rows, err := queryPage[tableRow](t, mysqlPageSizes)
+	rows, err := queryPage[mysqlTableRow](t, mysqlPageSizes)
 	for _, row := range rows {
 		switch row.Type {
 		case "VIEW":
@@ -319,11 +322,12 @@ func (t *mysqlTables) readPage() error {
 		case "BASE TABLE", "SYSTEM VERSIONED":
 			t.byName[row.Table] = &Table{
 				Name: Name{t.schema, row.Table}, Rows: countOf(row.Rows), DataBytes: max(0, countOf(row.Bytes)),
-				Partitioned: strings.Contains(row.Options, "partitioned"), Keyless: true,
+				Partitioned: strings.Contains(row.Options, "partitioned"), Keyless: true, Storage: row.storage(),
 			}
 		}
 	}
-	for _, add := range []func() error{t.addIndexes, t.addReferences} {
+	addCounters := func() error { return t.addCounters(rows) }
+	for _, add := range []func() error{t.addIndexes, t.addReferences, addCounters} {
 		if err == nil {
 			err = add()
 		}
@@ -388,6 +392,9 @@ func (t *mysqlTables) addReferences() error {
 		Table      string
 		Constraint string
 		Column     string
+		ToSchema   string
+		ToTable    string
+		ToColumn   string
 	}
 	rows, err := queryPage[referenceRow](t, mysqlPageReferences)
 	for _, row := range rows {
@@ -396,9 +403,11 @@ func (t *mysqlTables) addReferences() error {
 			continue
 		}
 		t.addObject(Object{Feature: ForeignKeys, Kind: "FOREIGN KEY", Schema: t.schema, Table: row.Table, Name: row.Constraint})
-		for i := range table.Indexes {
-			x := &table.Indexes[i]
-			x.Needed = x.Needed || strings.HasPrefix(x.Parts[0], row.Column+"\x00")
+		table.needIndexesOn(row.Column)
+
+		to := Name{row.ToSchema, row.ToTable}
+		if !slices.Contains(t.referenced[to], row.ToColumn) {
+			t.referenced[to] = append(t.referenced[to], row.ToColumn)
 		}
 	}
 	return err

@@ -12,10 +12,11 @@ import (
 )
 
 // What is set only for Mooring's own session says nothing about the server.
-const postgresSettingsQuery = `/* mooring */ SELECT name, current_setting(name), setting, context = 'postmaster' FROM pg_settings
+const postgresSettingsQuery = `/* mooring */ SELECT name, current_setting(name), setting, context = 'postmaster',
+source = 'command line' FROM pg_settings
 WHERE (name = ANY (string_to_array($1, ' ')) OR lower(name) = ANY (string_to_array(lower($2), ' ')) AND vartype <> 'string')
 AND source NOT IN ('client', 'user', 'database', 'database user', 'session')
-UNION ALL SELECT '', split_part(current_setting('server_version'), ' ', 1), '', false`
+UNION ALL SELECT '', split_part(current_setting('server_version'), ' ', 1), '', false, false`
 
 const postgresOverridesQuery = `/* mooring */ SELECT r.rolname, d.datname, split_part(c, '=', 1), split_part(c, '=', 2)
 FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) c LEFT JOIN pg_roles r ON r.oid = s.setrole
@@ -26,7 +27,7 @@ FROM pg_stat_activity WHERE usename IS NOT NULL AND (client_port IS NOT NULL OR 
 AND pid <> pg_backend_pid() LIMIT %d`
 
 const postgresAccountsQuery = `/* mooring */ SELECT r.rolname, r.rolcanlogin, r.rolsuper,
-(SELECT json_agg(pg_get_userbyid(m.roleid)) FROM pg_auth_members m WHERE m.member = r.oid)
+(SELECT json_agg(pg_get_userbyid(m.roleid)) FROM pg_auth_members m WHERE m.member = r.oid), r.rolcreaterole
 FROM pg_roles r ORDER BY r.oid LIMIT %d`
 
 const (
@@ -87,7 +88,7 @@ SELECT c.oid, json_build_object('Schema', c.nspname, 'Table', c.relname,
 	AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary OFFSET 0),
 'Rows', CASE WHEN pg_stat_get_analyze_count(c.oid) + pg_stat_get_autoanalyze_count(c.oid) > 0 THEN pg_stat_get_live_tuples(c.oid)
 	ELSE greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid)) END,
-'Modified', pg_stat_get_mod_since_analyze(c.oid),
+` + postgresStorage + `'Modified', pg_stat_get_mod_since_analyze(c.oid),
 'DataBytes', CASE WHEN $2 AND pg_stat_get_mod_since_analyze(c.oid) > greatest(1000, c.reltuples / 5)
 	THEN pg_total_relation_size(c.oid)
 	ELSE current_setting('block_size')::bigint * (c.relpages::bigint
@@ -109,13 +110,15 @@ FROM (SELECT c.*, n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.rel
 	WHERE c.oid > $1::oid AND c.relkind IN ('r', 'p', 'm') AND ` + postgresUserSchema + `
 	AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c") + ` ORDER BY c.oid LIMIT ` + strconv.Itoa(postgresPage) + `) c ORDER BY c.oid`
 
-// postgresObjectsQueries return the kind, schema, table, name and arguments.
+// postgresObjectsQueries return the kind, schema, table, name and arguments. They omit the copies on partitions.
 var postgresObjectsQueries = map[Feature]string{
 	ForeignKeys: `SELECT 'CONSTRAINT', n.nspname, c.relname, k.conname, '' FROM pg_constraint k JOIN pg_class c ON c.oid = k.conrelid
 JOIN pg_namespace n ON n.oid = c.relnamespace WHERE k.contype = 'f' AND k.conparentid = 0 AND ` +
 		fmt.Sprintf(postgresNoExtension, "pg_class", "c"),
 	Triggers: `SELECT 'TRIGGER', n.nspname, c.relname, t.tgname, '' FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid
-JOIN pg_namespace n ON n.oid = c.relnamespace WHERE NOT t.tgisinternal AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c"),
+JOIN pg_namespace n ON n.oid = c.relnamespace WHERE NOT t.tgisinternal
+AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_trigger'::regclass AND d.objid = t.oid AND d.deptype = 'P' OFFSET 0)
+AND ` + fmt.Sprintf(postgresNoExtension, "pg_class", "c"),
 	Procedures: `SELECT CASE p.prokind WHEN 'p' THEN 'PROCEDURE' ELSE 'FUNCTION' END, n.nspname, '', p.proname,
 oidvectortypes(p.proargtypes) FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
 WHERE p.prokind IN ('p', 'f') AND p.prolang NOT IN (12, 13) AND ` + fmt.Sprintf(postgresNoExtension, "pg_proc", "p"),
@@ -125,10 +128,11 @@ JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('v', 'm') AND 
 
 func postgresSettings(s *survey) error {
 	type settingRow struct {
-		Name    string
-		Value   string
-		Native  string
-		Restart bool
+		Name        string
+		Value       string
+		Native      string
+		Restart     bool
+		CommandLine bool
 	}
 	rows, err := reply.Query[settingRow](s, postgresSettingsQuery, strings.Join(s.listedNames(), " "), strings.Join(s.moreNames(), " "))
 	if err != nil {
@@ -139,7 +143,12 @@ func postgresSettings(s *survey) error {
 		if row.Name == "" {
 			s.Version = row.Value
 		} else {
-			s.addSetting(row.Name, Setting{Value: row.Value, Native: row.Native, Restart: row.Restart})
+			s.addSetting(row.Name, Setting{
+				Value:       row.Value,
+				Native:      row.Native,
+				Restart:     row.Restart,
+				CommandLine: row.CommandLine,
+			})
 		}
 	}
 	return nil
@@ -168,6 +177,8 @@ func surveyPostgres(s *survey) {
 	s.read(Accounts, postgresAccounts)
 	s.read(Allowlist, postgresRules)
 	s.read(Archiving, postgresArchiver)
+	s.read(Slots, postgresSlots)
+	s.read(Prepared, postgresPrepared)
 	s.read(Tables, postgresDatabases)
 	if s.Settings["track_counts"].Value == "off" {
 		s.Gaps[IndexUse] = Gap{Reason: "the server counts nothing, because track_counts is off", Remedy: "set track_counts to on"}
@@ -182,10 +193,11 @@ func postgresOverrides(s *survey) (err error) {
 
 func postgresAccounts(s *survey) error {
 	type roleRow struct {
-		Name      string
-		CanLogin  bool
-		Superuser bool
-		Roles     []string
+		Name       string
+		CanLogin   bool
+		Superuser  bool
+		Roles      []string
+		CreateRole bool
 	}
 	rows, err := reply.Query[roleRow](s, fmt.Sprintf(postgresAccountsQuery, maxAccounts+1))
 	if err != nil {
@@ -197,7 +209,10 @@ func postgresAccounts(s *survey) error {
 			Name:      row.Name,
 			CanLogin:  row.CanLogin,
 			Superuser: row.Superuser,
-			roles:     row.Roles,
+			Roles:     row.Roles,
+		}
+		if row.CreateRole {
+			account.Privileges = []string{"CREATEROLE"}
 		}
 		if err := s.addAccount(account); err != nil {
 			return err
@@ -321,6 +336,7 @@ func postgresTables(s *survey) error {
 		return err
 	}
 
+	first := len(s.Tables)
 	type tableRow struct {
 		OID   uint32
 		Table Table
@@ -342,6 +358,7 @@ func postgresTables(s *survey) error {
 			after = row.OID
 		}
 		if len(rows) < postgresPage {
+			postgresRisks(s, s.Tables[first:])
 			return nil
 		}
 	}

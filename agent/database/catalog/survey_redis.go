@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/reply"
 )
@@ -111,6 +112,9 @@ func redisSessions(s *survey) error {
 }
 
 func surveyRedis(s *survey) {
+	if _, err := s.redisInfo("server", "valkey_version"); err == nil {
+		s.Fork = state.Valkey
+	}
 	s.read(Accounts, redisAccounts)
 	s.read(Passwords, redisPasswords)
 }

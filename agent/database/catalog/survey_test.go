@@ -113,7 +113,7 @@ func (m *manyTables) describe(query string, names []string) (rows [][]string, _ 
 		case name == m.locked:
 			return nil, &activeprobe.Failure{Reason: activeprobe.ReasonTimeout, Answered: true}
 		case strings.Contains(query, ".TABLES"):
-			rows = append(rows, []string{name, "BASE TABLE", "0", "0", ""})
+			rows = append(rows, []string{name, "BASE TABLE", "0", "0", "", "InnoDB", "Dynamic", "0", ""})
 		}
 	}
 	return rows, nil
@@ -171,7 +171,7 @@ type sameReply string
 func (sameReply) Close() error { return nil }
 
 func (r sameReply) Ask(...string) (reply.Rows, error) {
-	const widestRow = 8
+	const widestRow = 12
 	return reply.Of(slices.Repeat([]string{string(r)}, widestRow)), nil
 }
 

@@ -1,8 +1,6 @@
 package v1alpha1
 
-import (
-	"github.com/mooring-dev/mooring/agent/api/crdtypes"
-)
+import "github.com/mooring-dev/mooring/agent/api/crdtypes"
 
 // InspectionSpec configures the checks of kubectl mooring inspect --audit.
 type InspectionSpec struct {
@@ -117,7 +115,7 @@ type SizeLimits struct {
 type Exemption struct {
 	// check is the name of the check.
 	// +required
-	// +kubebuilder:validation:Enum=durability;replication-safety;memory-settings;expected-settings;member-settings;member-versions;no-password;superuser-logins;unused-accounts;unused-allowlist;new-networks;primary-keys;duplicate-indexes;unused-indexes;stale-statistics;database-size;table-size;schema-count;foreign-keys;triggers;procedures;views;large-transactions;full-scans;wide-joins;backup;log-archiving;racks;cities
+	// +kubebuilder:validation:Enum=durability;replication-safety;memory-settings;expected-settings;member-settings;member-versions;no-password;superuser-logins;unused-accounts;unused-allowlist;new-networks;primary-keys;duplicate-indexes;unused-indexes;stale-statistics;database-size;table-size;schema-count;foreign-keys;triggers;procedures;views;large-transactions;full-scans;wide-joins;backup;log-archiving;racks;cities;supported-version;tls;checksums;strict-mode;dangerous-privileges;sequences;invalid-indexes;unindexed-foreign-keys;crash-safe-tables;vacuum;bloat;replication-slots;prepared-transactions;point-in-time-recovery
 	Check string `json:"check"`
 	// object is the name of a setting, account, table, index or digest as the report shows it. * matches any
 	// characters. If omitted, the whole check is exempt.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 // mysqlSettings maps lowercase server variable names to values. In the names, "master" is replaced by
@@ -29,10 +31,7 @@ func (s *mySQL) show(ctx context.Context, statement string) (mysqlSettings, erro
 
 func (v mysqlSettings) grouped() bool { return v["group_replication_group_name"] != "" }
 
-func (v mysqlSettings) galera() bool {
-	// Percona XtraDB Cluster has wsrep_on only as a session variable.
-	return v["wsrep_provider"] != "" && v["wsrep_provider"] != "none" && v["wsrep_on"] != "OFF"
-}
+func (v mysqlSettings) galera() bool { return state.IsGalera(v["wsrep_provider"], v["wsrep_on"]) }
 
 func (v mysqlSettings) multiPrimary() bool {
 	return v.galera() || v.grouped() && v["group_replication_single_primary_mode"] == "OFF"

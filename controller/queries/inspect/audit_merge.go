@@ -30,6 +30,7 @@ const unreadServers = "server-checks"
 var weights = map[string]int{
 	"durability": 10, "no-password": 10, "backup": 10, unreadServers: 40,
 	"replication-safety": 3, "memory-settings": 3, "superuser-logins": 3, "log-archiving": 3,
+	"sequences": 3, "crash-safe-tables": 3, "vacuum": 3, "replication-slots": 3, "prepared-transactions": 3, "dangerous-privileges": 3,
 }
 
 func auditScore(checks []report.AuditCheck) int {

@@ -15,7 +15,13 @@ CREATE OR REPLACE SQL SECURITY DEFINER VIEW mooring.accounts AS SELECT
   u.User name, u.Host host, u.is_role = 'N' AND JSON_CONTAINS(g.Priv, 'true', '$.account_locked') IS NOT TRUE can_login,
   u.authentication_string = '' AND u.plugin IN ('', 'mysql_native_password', 'mysql_old_password') no_password,
   u.Super_priv = 'Y' OR u.Create_user_priv = 'Y' AND u.Grant_priv = 'Y' superuser,
-  (SELECT GROUP_CONCAT(m.Role SEPARATOR '\n') FROM mysql.roles_mapping m WHERE m.User = g.User AND m.Host = g.Host) roles
+  (SELECT GROUP_CONCAT(m.Role SEPARATOR '\n') FROM mysql.roles_mapping m WHERE m.User = g.User AND m.Host = g.Host) roles,
+  CONCAT_WS(',', IF(u.File_priv = 'Y', 'FILE', NULL), IF(u.Shutdown_priv = 'Y', 'SHUTDOWN', NULL),
+    IF(u.Create_user_priv = 'Y', 'CREATE USER', NULL), IF(u.Insert_priv = 'Y', 'INSERT', NULL), IF(u.Update_priv = 'Y', 'UPDATE', NULL),
+    IF(u.Delete_priv = 'Y', 'DELETE', NULL), IF(u.Drop_priv = 'Y', 'DROP', NULL), IF(u.Alter_priv = 'Y', 'ALTER', NULL)) privileges,
+  (SELECT MIN(d.Db) FROM mysql.db d WHERE d.User = g.User AND d.Host = g.Host AND 'mysql' LIKE d.Db
+    AND 'Y' IN (d.Insert_priv, d.Update_priv, d.Delete_priv, d.Drop_priv, d.Alter_priv)) system_grant,
+  EXISTS (SELECT 1 FROM mysql.db d WHERE d.User = g.User AND d.Host = g.Host) has_schema_grants
 FROM mysql.user u JOIN mysql.global_priv g ON g.Host = u.Host AND g.User = u.User;
 GRANT SELECT ON mooring.accounts TO mooring@localhost;
 

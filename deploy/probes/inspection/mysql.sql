@@ -1,4 +1,4 @@
--- Inspection (spec.probe.inspect) for MySQL and Percona Server 8.0 and later. Run it as an administrator on the primary,
+-- Inspection (spec.probe.inspect) for MySQL and Percona Server 5.7 and later. Run it as an administrator on the primary,
 -- after ../mysql.sql. The account can read no row and no password hash. For MariaDB, use mariadb.sql.
 
 -- Inspections use a connection of their own, as plans do. Skip this if you have raised the limit further.
@@ -8,22 +8,28 @@ ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 4;
 GRANT REFERENCES, PROCESS ON *.* TO mooring@localhost;
 GRANT SELECT ON performance_schema.table_io_waits_summary_by_index_usage TO mooring@localhost;
 
--- The view says whether an account has a password, and does not show its hash.
+-- The view says whether an account has a password, and does not show its hash. Roles exist from MySQL 8.0.
 CREATE DATABASE IF NOT EXISTS mooring;
 CREATE OR REPLACE SQL SECURITY DEFINER VIEW mooring.accounts AS SELECT
   u.User name, u.Host host, u.account_locked = 'N' AND u.plugin <> 'mysql_no_login' can_login,
   COALESCE(u.authentication_string, '') = ''
     AND u.plugin IN ('', 'mysql_native_password', 'sha256_password', 'caching_sha2_password') no_password,
   u.Super_priv = 'Y' OR u.Create_user_priv = 'Y' AND u.Grant_priv = 'Y' superuser,
-  (SELECT GROUP_CONCAT(e.FROM_USER, '@', e.FROM_HOST SEPARATOR '\n') FROM mysql.role_edges e
-    WHERE e.TO_USER = u.User AND e.TO_HOST = u.Host) roles
+  CONCAT_WS('', '' /*!80000 , (SELECT GROUP_CONCAT(e.FROM_USER, '@', e.FROM_HOST SEPARATOR '\n') FROM mysql.role_edges e
+    WHERE e.TO_USER = u.User AND e.TO_HOST = u.Host) */) roles,
+  CONCAT_WS(',', IF(u.File_priv = 'Y', 'FILE', NULL), IF(u.Shutdown_priv = 'Y', 'SHUTDOWN', NULL),
+    IF(u.Create_user_priv = 'Y', 'CREATE USER', NULL), IF(u.Insert_priv = 'Y', 'INSERT', NULL), IF(u.Update_priv = 'Y', 'UPDATE', NULL),
+    IF(u.Delete_priv = 'Y', 'DELETE', NULL), IF(u.Drop_priv = 'Y', 'DROP', NULL), IF(u.Alter_priv = 'Y', 'ALTER', NULL)) privileges,
+  (SELECT MIN(d.Db) FROM mysql.db d WHERE d.User = u.User AND d.Host = u.Host AND 'mysql' LIKE d.Db
+    AND 'Y' IN (d.Insert_priv, d.Update_priv, d.Delete_priv, d.Drop_priv, d.Alter_priv)) system_grant,
+  EXISTS (SELECT 1 FROM mysql.db d WHERE d.User = u.User AND d.Host = u.Host) has_schema_grants
 FROM mysql.user u;
 GRANT SELECT ON mooring.accounts TO mooring@localhost;
 
 -- Needed only if the policy forbids triggers or procedures. To list them itself, the account would need privileges that
--- also create and call them.
+-- also create and call them. Before MySQL 5.7.22, the checks are unknown if there are any.
 CREATE FUNCTION mooring.routines() RETURNS longtext CHARACTER SET utf8mb4 READS SQL DATA SQL SECURITY DEFINER RETURN (
-  SELECT JSON_ARRAYAGG(JSON_ARRAY(kind, db, owner, name)) FROM (
+  SELECT /*!50722 JSON_ARRAYAGG( */ JSON_ARRAY(kind, db, owner, name) /*!50722 ) */ FROM (
     SELECT 'TRIGGER' kind, TRIGGER_SCHEMA db, EVENT_OBJECT_TABLE owner, TRIGGER_NAME name FROM information_schema.TRIGGERS
     WHERE TRIGGER_SCHEMA NOT IN ('mysql', 'sys', 'mooring')
     UNION ALL

@@ -1,5 +1,5 @@
--- Inspection (spec.probe.inspect) for PostgreSQL 12 and later. Run it as a superuser on the primary, in the policy's
--- probe.database, after ../postgresql.sql. The account can read no row and no password hash.
+-- Inspection (spec.probe.inspect) for PostgreSQL 12 and later. Run it as a superuser on the primary, in every
+-- database, after ../postgresql.sql. The account can read no row and no password hash.
 -- It logs in to every database to list the tables, so pg_hba.conf must admit it to all of them.
 
 -- Inspections use a connection of their own, as plans do. Skip this if you have raised the limit further.
@@ -14,6 +14,21 @@ LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS 'SELECT type, database, user_name, address, netmask, auth_method FROM pg_hba_file_rules';
 REVOKE ALL ON FUNCTION mooring.client_rules FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION mooring.client_rules TO mooring;
+
+-- Returns the last value of a sequence. A privilege on the sequence would not cover those that are created later.
+CREATE OR REPLACE FUNCTION mooring.sequence_value(sequence oid) RETURNS bigint
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+AS 'SELECT pg_sequence_last_value($1)';
+REVOKE ALL ON FUNCTION mooring.sequence_value FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION mooring.sequence_value TO mooring;
+
+-- Returns the average width of a table's rows, or of some of its columns, to estimate bloat. pg_stats would also show values.
+CREATE OR REPLACE FUNCTION mooring.row_width(relation oid, columns smallint[]) RETURNS float8
+LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+AS 'SELECT sum(stawidth * (1 - stanullfrac)) FROM pg_statistic
+  WHERE starelid = $1 AND NOT stainherit AND ($2 IS NULL OR staattnum = ANY ($2))';
+REVOKE ALL ON FUNCTION mooring.row_width FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION mooring.row_width TO mooring;
 
 -- To see log segments that wait for the archiver.
 GRANT EXECUTE ON FUNCTION pg_ls_archive_statusdir() TO mooring;

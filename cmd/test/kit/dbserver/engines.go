@@ -32,7 +32,7 @@ func StartMySQL(ctx context.Context, release string, o Options) (*Server, error)
 	}
 	o.Root = "/"
 	args := []string{
-		"--no-defaults", "--user=root", "--datadir=" + data, "--bind-address=" + o.Address, "--port=" + strconv.Itoa(o.Port), "--mysqlx=OFF",
+		"--no-defaults", "--user=root", "--datadir=" + data, "--bind-address=" + o.Address, "--port=" + strconv.Itoa(o.Port), "--loose-mysqlx=OFF",
 		"--socket=" + filepath.Join(o.Dir, "sock"), "--pid-file=" + filepath.Join(o.Dir, "pid"), "--innodb-buffer-pool-size=64M",
 	}
 	return start(ctx, o, "", mysqld, append(args, o.Args...)...)

@@ -665,6 +665,20 @@ spec:
                           - log-archiving
                           - racks
                           - cities
+                          - supported-version
+                          - tls
+                          - checksums
+                          - strict-mode
+                          - dangerous-privileges
+                          - sequences
+                          - invalid-indexes
+                          - unindexed-foreign-keys
+                          - crash-safe-tables
+                          - vacuum
+                          - bloat
+                          - replication-slots
+                          - prepared-transactions
+                          - point-in-time-recovery
                           type: string
                         object:
                           description: |-
