@@ -131,16 +131,22 @@ func (inv *Inventory) PoolOf(ctx context.Context, node string) (*v1alpha1.NodePo
 	} else if err != nil {
 		return nil, fmt.Errorf("read node %q: %w", node, err)
 	}
+	return OnlyPool(pools.Items, n.Labels), nil
+}
+
+// OnlyPool returns the pool of a node with these labels, or nil unless exactly one selects it.
+func OnlyPool(pools []v1alpha1.NodePool, nodeLabels map[string]string) *v1alpha1.NodePool {
 	var one *v1alpha1.NodePool
-	for i := range pools.Items {
-		if p := &pools.Items[i]; InPool(p, n.Labels) {
-			if one != nil {
-				return nil, nil
-			}
-			one = p
+	for i := range pools {
+		if !InPool(&pools[i], nodeLabels) {
+			continue
 		}
+		if one != nil {
+			return nil
+		}
+		one = &pools[i]
 	}
-	return one, nil
+	return one
 }
 
 // PoolThresholds converts a pool's thresholds to the agents' protocol.

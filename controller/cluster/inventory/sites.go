@@ -64,3 +64,14 @@ func (inv *Inventory) inSite(
 	return nil, kube.Reject("NoMatch", "no instance of policy %q runs in site %s: choose one of %s",
 		p.Name, t.Site, strings.Join(kube.ClipList(slices.Compact(others), 8), ", ")), nil
 }
+
+// DefaultRackLabel is the node label that names a rack, unless a policy specifies another.
+const DefaultRackLabel = "topology.kubernetes.io/rack"
+
+// RackLabel returns the node label that names a rack for a policy.
+func RackLabel(p *v1alpha1.DatabasePolicy) string {
+	if p.Spec.Inspection == nil || p.Spec.Inspection.RackLabel == "" {
+		return DefaultRackLabel
+	}
+	return p.Spec.Inspection.RackLabel
+}

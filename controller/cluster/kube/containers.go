@@ -77,3 +77,11 @@ func PendingResize(pod *corev1.Pod) *corev1.PodCondition {
 func CrashLoops(pod *corev1.Pod, container string, now time.Time) bool {
 	return !PodReady(pod) && OOMKilled(ContainerStatus(pod, container), now)
 }
+
+// GrantedResources returns what the kubelet has granted to a container whose status has resources.
+func GrantedResources(s *corev1.ContainerStatus) corev1.ResourceRequirements {
+	if s.AllocatedResources == nil {
+		return *s.Resources
+	}
+	return corev1.ResourceRequirements{Limits: s.Resources.Limits, Requests: s.AllocatedResources}
+}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/resources/fit/podspec"
 )
 
 // NewScheme returns a scheme with the types that the controller reads and writes.
@@ -47,6 +48,7 @@ func CacheOptions() cache.Options {
 // Strip reduces a pod to its identity, location and readiness before it is cached. A resize reads the
 // containers from the API server instead. An unready pod keeps its containers' resources, because its
 // agent may not have found it yet. Autoscaling needs pending resizes and OOM kills, and diagnose the last exit.
+// What decides where the pod fits is kept in a packed form.
 func Strip(o any) (any, error) {
 	pod, ok := o.(*corev1.Pod)
 	if !ok {
@@ -64,8 +66,13 @@ func Strip(o any) (any, error) {
 			NominatedNodeName: pod.Status.NominatedNodeName, QOSClass: pod.Status.QOSClass,
 		},
 	}
+	packed, err := podspec.Pack(pod)
+	if err != nil {
+		return nil, err
+	}
+	out.Annotations = map[string]string{podspec.Annotation: packed}
 	if networks, ok := pod.Annotations[kube.NetworkStatusAnnotation]; ok {
-		out.Annotations = map[string]string{kube.NetworkStatusAnnotation: networks}
+		out.Annotations[kube.NetworkStatusAnnotation] = networks
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {

@@ -26,6 +26,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/queries/inspect"
 	"github.com/mooring-dev/mooring/controller/queries/responder"
 	"github.com/mooring-dev/mooring/controller/resources/autoscale"
+	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
 	"github.com/mooring-dev/mooring/controller/resources/resize"
 	"github.com/mooring-dev/mooring/controller/resources/topology"
@@ -79,6 +80,7 @@ type Reconcilers struct {
 	Metrics     *Metrics
 	Term        *leader.Term
 	Inventory   *inventory.Inventory
+	Clusters    *clusters.Reader
 	Inspector   *inspect.Inspector
 	Syncer      *policy.Syncer
 	Liveness    *policy.Liveness
@@ -104,6 +106,7 @@ func New(d Dependencies) *Reconcilers {
 
 	r.Term = leader.NewTerm(d.Now)
 	r.Inventory = inventory.New(d.Kube, d.Agents, d.Place)
+	r.Clusters = clusters.NewReader(d.Kube, r.Inventory, d.Now)
 	requesters := requester.NewRegistry(d.Kube, d.Place.Namespace)
 	d.Kube.BeforeWrite = requesters.RecordOwn
 	r.trail = requester.NewTrail(requesters, d.Log)
@@ -116,7 +119,7 @@ func New(d Dependencies) *Reconcilers {
 	workflowPlanner := workflow.NewPlanner(d.Kube, r.Inventory, experimentPlanner, gate)
 	workflows := workflow.NewReconciler(workflowPlanner, reporter, r.Term, requesters, d.Log, d.Now)
 	schedules := schedule.NewReconciler(d.Kube, workflowPlanner, reporter, requesters, d.Now)
-	resizes := resize.NewReconciler(d.Kube, d.Agents, r.Inventory, gate, r.Term, requesters, d.Log, d.Now)
+	resizes := resize.NewReconciler(d.Kube, d.Agents, r.Inventory, r.Clusters, gate, r.Term, requesters, d.Log, d.Now)
 
 	orphans := experiment.NewOrphanCollector(d.Kube, d.Agents, d.Log)
 	r.Syncer = policy.NewSyncer(d.Kube, d.Agents, r.Inventory, orphans, r.Term, d.Log, d.Now)
@@ -139,14 +142,14 @@ func New(d Dependencies) *Reconcilers {
 		KindAgents:   func(ctx context.Context, _ types.NamespacedName) (time.Duration, error) { return 0, r.FindAgents(ctx) },
 		KindNode:     r.Syncer.Reconcile,
 		KindPolicy:   policy.NewReconciler(d.Kube, r.Inventory, r.Syncer, r.Liveness, d.Now).Reconcile,
-		KindPool:     nodepool.NewReconciler(d.Kube, d.Agents, r.Syncer, gate, r.Term, d.Registry, d.Log, d.Now).Reconcile,
+		KindPool:     nodepool.NewReconciler(d.Kube, d.Agents, r.Clusters, r.Syncer, gate, r.Term, d.Registry, d.Log, d.Now).Reconcile,
 		KindResize:   resizes.Reconcile,
 		KindChaos:    r.Experiments.Reconcile,
 		KindWorkflow: workflows.Reconcile,
 		KindSchedule: schedules.Reconcile,
 		KindConfig:   killswitch.NewReconciler(d.Kube, d.Agents, r.Inventory, requesters, d.Log).Reconcile,
 	}
-	r.byKind[KindAutoscale] = autoscale.NewReconciler(d.Kube, r.Inventory, resizes, gate, r.trail, d.Now).Reconcile
+	r.byKind[KindAutoscale] = autoscale.NewReconciler(d.Kube, r.Inventory, r.Clusters, resizes, gate, r.trail, d.Now).Reconcile
 	if d.NodeTopologies {
 		r.byKind[KindTopology] = r.Topology.Reconcile
 	}

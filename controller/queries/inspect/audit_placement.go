@@ -12,7 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 )
 
-const defaultRackLabel, defaultCityLabel = "topology.kubernetes.io/rack", "topology.kubernetes.io/region"
+const defaultCityLabel = "topology.kubernetes.io/region"
 
 func (c *cluster) inspection() *v1alpha1.InspectionSpec {
 	return cmp.Or(c.policy.Spec.Inspection, &v1alpha1.InspectionSpec{})
@@ -86,7 +86,7 @@ func notApplicable(c *agentpb.CheckResult, why string) *agentpb.CheckResult {
 // racks requires that the copies in one city use two racks.
 func racks(c *cluster) *agentpb.CheckResult {
 	spec := c.inspection()
-	label := cmp.Or(spec.RackLabel, defaultRackLabel)
+	label := inventory.RackLabel(c.policy)
 	out := c.placement("racks", label, "rackLabel", func(copies []inventory.Member) string {
 		if len(copies) == 1 && c.isImportant() {
 			return "has only one copy"

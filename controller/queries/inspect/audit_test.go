@@ -155,7 +155,7 @@ func clusterAt(grade v1alpha1.Grade, places ...string) *cluster {
 	c := &cluster{scope: &scope{now: w.now, labels: map[string]map[string]string{}}, policy: w.policy, name: "pg"}
 	for i, place := range places {
 		city, rack, _ := strings.Cut(place, "/")
-		c.labels[w.pods[i].Spec.NodeName] = map[string]string{defaultCityLabel: city, defaultRackLabel: rack}
+		c.labels[w.pods[i].Spec.NodeName] = map[string]string{defaultCityLabel: city, inventory.DefaultRackLabel: rack}
 		c.members = append(c.members, inventory.NewMember(w.policy, w.pods[i]))
 	}
 	return c

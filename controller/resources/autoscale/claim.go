@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -15,8 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/operators"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/resources/fit"
 )
 
 // claimOf reads the PersistentVolumeClaim that contains a member's data directory.
@@ -32,7 +33,7 @@ func (p *pass) claimOf(ctx context.Context, c *cluster, m *member) (*corev1.Pers
 		}
 	}
 	container := cmp.Or(m.container(), p.policy.Spec.Container, c.size.Container)
-	name := claimName(&pod, container, dir)
+	name := fit.NewPod(&pod).MountOf(container, dir).Claim
 	// A server with a full volume may never have started, so the place of its data can be unknown.
 	if name == "" && m.missing != nil && (dir == "" || kube.Container(&pod, container) == nil) {
 		claims := slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim == nil })
@@ -54,26 +55,23 @@ func (p *pass) claimOf(ctx context.Context, c *cluster, m *member) (*corev1.Pers
 	return &claim, nil
 }
 
-// claimName returns the claim of the innermost mount that contains dir, or "".
-func claimName(pod *corev1.Pod, container, dir string) string {
-	var volume, longest string
-	for _, c := range pod.Spec.Containers {
-		for _, mount := range c.VolumeMounts {
-			prefix := path.Clean("/"+mount.MountPath) + "/"
-			if c.Name == container && strings.HasPrefix(dir+"/", prefix) && len(prefix) > len(longest) {
-				volume, longest = mount.Name, prefix
-			}
-		}
+// checkDisk rejects an expansion for which the node's disk is known to lack the space. Kubernetes cannot undo a failed
+// expansion before 1.34. If nothing reports the free space, the storage driver decides.
+func (p *pass) checkDisk(ctx context.Context, m *member, claim *corev1.PersistentVolumeClaim, size int64) *kube.Rejection {
+	snapshot, err := p.clusters.Read(ctx)
+	if err != nil {
+		return notChecked(err)
 	}
-	for _, v := range pod.Spec.Volumes {
-		switch {
-		case v.Name == volume && v.PersistentVolumeClaim != nil:
-			return v.PersistentVolumeClaim.ClaimName
-		case v.Name == volume && v.Ephemeral != nil:
-			return pod.Name + "-" + v.Name
-		}
+	pod := snapshot.Pod(m.Pod.Namespace, m.Pod.Name)
+	if pod == nil {
+		return notChecked(fmt.Errorf("pod %q is newer than the last reading of the cluster", m.Pod.Name))
 	}
-	return ""
+
+	answer := snapshot.CheckDisk(pod, claim, size)
+	if answer.Verdict == query.DoesNotFit {
+		return kube.Reject("DiskFull", "%s: free space there, or find another node with kubectl mooring capacity", answer.Reason)
+	}
+	return nil
 }
 
 // checkExpandable rejects a claim whose storage class does not allow expansion.

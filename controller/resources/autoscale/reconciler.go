@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 	"github.com/mooring-dev/mooring/controller/safety/requester"
 )
 
@@ -40,6 +41,7 @@ type Gate interface {
 type Reconciler struct {
 	kube      *kube.Client
 	inventory *inventory.Inventory
+	clusters  *clusters.Reader
 	validator Validator
 	gate      Gate
 	trail     *requester.Trail
@@ -50,9 +52,18 @@ type Reconciler struct {
 
 // NewReconciler returns a Reconciler.
 func NewReconciler(
-	c *kube.Client, inv *inventory.Inventory, v Validator, gate Gate, trail *requester.Trail, now func() time.Time,
+	c *kube.Client, inv *inventory.Inventory, reader *clusters.Reader, v Validator, gate Gate, trail *requester.Trail,
+	now func() time.Time,
 ) *Reconciler {
-	return &Reconciler{kube: c, inventory: inv, validator: v, gate: gate, trail: trail, now: now}
+	return &Reconciler{
+		kube:      c,
+		inventory: inv,
+		clusters:  reader,
+		validator: v,
+		gate:      gate,
+		trail:     trail,
+		now:       now,
+	}
 }
 
 // A memo contains the results of a policy's last reconciliation. It is immutable once stored, and safe to lose.

@@ -168,7 +168,7 @@ func (p *pass) checkClaim(ctx context.Context, c *cluster, m *member, want state
 		no = p.checkExpandable(ctx, claim)
 	}
 	if no == nil && want.Wanted > check.capacity { // the claim's request is then smaller too
-		no = p.expand(ctx, claim, want, check.fileSystem)
+		no = p.expand(ctx, m, claim, want, check.fileSystem)
 	}
 	interval := claimInterval
 	switch {
@@ -182,13 +182,17 @@ func (p *pass) checkClaim(ctx context.Context, c *cluster, m *member, want state
 	return check
 }
 
-func (p *pass) expand(ctx context.Context, claim *corev1.PersistentVolumeClaim, want state.Demand, fileSystem int64) *kube.Rejection {
+func (p *pass) expand(ctx context.Context, m *member, claim *corev1.PersistentVolumeClaim, want state.Demand, fileSystem int64) *kube.Rejection {
 	from, to := claim.Status.Capacity.Storage(), memory.quantity(want.Wanted)
 	if no := p.checkEnabled(ctx, true); no != nil {
 		return no
 	}
 	if want.Reason != reasonRequested && fileSystem > from.Value()/10*11 {
 		return kube.Reject("SharedFileSystem", "the file system is larger than claim %q, so expanding the claim would not help", claim.Name)
+	}
+	no := p.checkDisk(ctx, m, claim, want.Wanted)
+	if no != nil {
+		return no
 	}
 	record, _ := json.Marshal(expansion{cmp.Or(fileSystem, from.Value()), metav1.NewTime(p.now())}) // cannot fail
 	after := claim.DeepCopy()

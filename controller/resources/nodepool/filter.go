@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/resources/fit"
 )
 
 // Filter determines which nodes of a pool can accept a pod.
@@ -68,29 +70,30 @@ func (f *Filter) whyExcluded(ctx context.Context, node string, pod *corev1.Pod, 
 	if pool == nil {
 		return "", err
 	}
-	if why := cmp.Or(notAdmitted(pool.Spec.Admits, policy.Spec.Engine, pod), gradeNotAdmitted(pool, policy)); why != "" {
+	why := fit.NotAdmitted(pool, policy, labels.Merge(pod.Labels, nil))
+	if why != "" {
 		return fmt.Sprintf("node(s) of NodePool %s do not admit this pod (%s)", pool.Name, why), nil
 	}
 	s, err := inventory.Connected(f.agents.Status(node))
 	if err != nil {
 		return "", nil // scheduling must not depend on the agents
 	}
-	h := hostOf(node, s.Reply)
-	if h == nil || s.Reply.GetPool().GetNodePool() != pool.Name {
+	usage := fit.NewPool(pool, s.Reply)
+	if !usage.Reported {
 		return "", nil
 	}
-	more, err := f.inbound(ctx, h, pod)
+
+	err = f.commitInbound(ctx, usage, node, s.Reply.GetInstances(), pod)
 	if err != nil {
 		return "", err
 	}
-	size := sizeOf(pod, policy)
-	for i, resource := range []string{"CPU", "memory"} {
-		if blue := h.places[i].GetBlue(); h.share(i, more[i]+size[i]) > blue {
-			return fmt.Sprintf("node(s) of NodePool %s would exceed the blue threshold for %s (%.0f %%): add nodes, or annotate the pod with %s=true",
-				pool.Name, resource, 100*blue, v1alpha1.LetInAnnotation), nil
-		}
+	usage.Commit(fit.SizeOf(pod, policy))
+	resource, blue := usage.Above((*agentpb.PoolPlace).GetBlue, usage.Committed)
+	if resource == "" {
+		return "", nil
 	}
-	return "", nil
+	return fmt.Sprintf("node(s) of NodePool %s would exceed the blue threshold for %s (%.0f %%): add nodes, or annotate the pod with %s=true",
+		pool.Name, resource, 100*blue, v1alpha1.LetInAnnotation), nil
 }
 
 // PodsByDestination is the index of pods that are not ready, by their assigned or nominated node.
@@ -109,43 +112,30 @@ func Destination(o client.Object) []string {
 	return nil
 }
 
-// inbound returns the total CPU and memory of the instances that are assigned to a node but not yet
-// reported by its agent. It excludes the pod that is being scheduled.
-func (f *Filter) inbound(ctx context.Context, h *host, but *corev1.Pod) (all [2]int64, err error) {
+// commitInbound adds the instances that are assigned to a node but not yet reported by its agent. It excludes the pod
+// that is being scheduled.
+func (f *Filter) commitInbound(ctx context.Context, usage *fit.Pool, node string, reported []*agentpb.Instance, but *corev1.Pod) error {
 	var pods corev1.PodList
-	if err := f.kube.List(ctx, &pods, client.MatchingFields{PodsByDestination: h.node}, kube.NoCopy); err != nil {
-		return all, fmt.Errorf("list pods of node %q: %w", h.node, err)
+	err := f.kube.List(ctx, &pods, client.MatchingFields{PodsByDestination: node}, kube.NoCopy)
+	if err != nil {
+		return fmt.Errorf("list pods of node %q: %w", node, err)
 	}
+
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if pod.UID == but.UID || slices.ContainsFunc(h.instances, func(in *agentpb.Instance) bool { return in.GetPodUid() == string(pod.UID) }) {
+		counted := func(in *agentpb.Instance) bool { return in.GetPodUid() == string(pod.UID) && in.GetPolicy() != "" }
+		if pod.UID == but.UID || slices.ContainsFunc(reported, counted) {
 			continue
 		}
 		policy, err := f.policyFor(ctx, pod)
 		if err != nil {
-			return all, err
+			return err
 		}
 		if policy != nil {
-			size := sizeOf(pod, policy)
-			all[0], all[1] = all[0]+size[0], all[1]+size[1]
+			usage.Commit(fit.SizeOf(pod, policy))
 		}
 	}
-	return all, nil
-}
-
-// sizeOf returns the CPU (in millicores) and memory (in bytes) of a pod's database container. It uses
-// the limits, or the requests if there are no limits. If the policy names no container, it uses the
-// largest values in the pod.
-func sizeOf(pod *corev1.Pod, policy *v1alpha1.DatabasePolicy) (size [2]int64) {
-	for i := range pod.Spec.Containers {
-		c := &pod.Spec.Containers[i]
-		if policy.Spec.Container == "" || policy.Spec.Container == c.Name {
-			limits, requests := &c.Resources.Limits, &c.Resources.Requests
-			size[0] = max(size[0], limits.Cpu().MilliValue(), requests.Cpu().MilliValue())
-			size[1] = max(size[1], limits.Memory().Value(), requests.Memory().Value())
-		}
-	}
-	return size
+	return nil
 }
 
 // isNew reports whether a pod is a new instance without data: it has volume claims, and none is bound or

@@ -2,7 +2,6 @@ package nodepool
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -14,20 +13,6 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
-
-// gradeNotAdmitted explains briefly why a pool does not admit the grade of a policy, or returns "". The claimed grade
-// keeps a core database off dense nodes, and the granted one keeps other tenants off its nodes.
-func gradeNotAdmitted(pool *v1alpha1.NodePool, p *v1alpha1.DatabasePolicy) string {
-	claimed, granted := inventory.Grades(pool, p)
-	switch a := pool.Spec.Admits; {
-	case a == nil || len(a.Grades) == 0:
-	case !slices.Contains(a.Grades, claimed):
-		return "grade " + string(claimed)
-	case !slices.Contains(a.Grades, granted):
-		return "its namespace may not claim grade " + string(claimed)
-	}
-	return ""
-}
 
 // addIsolation records whether a node has the pool's isolation settings, and what it cannot enforce.
 func (t *statusBuilder) addIsolation(node string, sent *agentpb.IsolationRules, s *agentpb.StatusReply) {

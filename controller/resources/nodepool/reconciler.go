@@ -15,10 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -28,6 +26,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/leader"
+	"github.com/mooring-dev/mooring/controller/resources/fit"
+	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 )
 
 const (
@@ -61,13 +61,14 @@ type Gate interface {
 type Reconciler struct {
 	kube       *kube.Client
 	agents     Agents
+	clusters   *clusters.Reader
 	syncer     Syncer
 	rebalancer *rebalancer
 }
 
 // NewReconciler returns a Reconciler and registers its metric.
 func NewReconciler(
-	c *kube.Client, agents Agents, syncer Syncer, gate Gate, term *leader.Term,
+	c *kube.Client, agents Agents, reader *clusters.Reader, syncer Syncer, gate Gate, term *leader.Term,
 	reg prometheus.Registerer, log *slog.Logger, now func() time.Time,
 ) *Reconciler {
 	moves := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
@@ -75,7 +76,13 @@ func NewReconciler(
 		Help: "Moves of instances between NUMA nodes to rebalance a NodePool, by result: begun, refused (by the agent), moved or failed.",
 	}, []string{"result"})
 	rb := &rebalancer{kube: c, agents: agents, gate: gate, term: term, moves: moves, log: log, now: now}
-	return &Reconciler{kube: c, agents: agents, syncer: syncer, rebalancer: rb}
+	return &Reconciler{
+		kube:       c,
+		agents:     agents,
+		clusters:   reader,
+		syncer:     syncer,
+		rebalancer: rb,
+	}
 }
 
 // Reconcile writes a pool's usage and whether its thresholds are applied, and starts at most one NUMA move.
@@ -113,6 +120,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if err := r.rebalancer.rebalance(ctx, t); err != nil {
 		return 0, err
 	}
+	r.suggest(ctx, t)
 	t.conclude()
 	again := refreshInterval
 	if pending := t.concludeIsolation(); pending || !meta.IsStatusConditionTrue(after.Status.Conditions, v1alpha1.PoolApplied) {
@@ -139,8 +147,11 @@ type statusBuilder struct {
 	// before lists the moves in the previous status. proposals lists the moves that agents propose now.
 	before    []v1alpha1.PoolMove
 	proposals []proposal
-	// hosts are the nodes that have applied the thresholds.
-	hosts []*host
+	// reported counts the nodes that report their usage, and aboveYellow names those above a yellow threshold.
+	reported    int
+	aboveYellow []string
+	// suggestions has the instances that could leave some of them.
+	suggestions []string
 	// isolated counts the nodes that have applied spec.isolation. unenforced describes what they cannot enforce.
 	isolated   int32
 	unenforced []string
@@ -175,9 +186,7 @@ func (r *Reconciler) count(ctx context.Context, t *statusBuilder, node string) e
 	}
 	st.Applied++
 	t.addProposals(node, s)
-	if h := hostOf(node, s.Reply); h != nil {
-		t.hosts = append(t.hosts, h)
-	}
+	t.addUsage(node, fit.NewPool(t.p, s.Reply))
 	worst := 0
 	for _, place := range has.GetPlaces() {
 		worst = max(worst, slices.Index(levels, place.GetLevel()))
@@ -202,11 +211,10 @@ func (r *Reconciler) findNotAdmitted(ctx context.Context, t *statusBuilder, node
 		if in.GetPod() == "" {
 			continue
 		}
-		pod := &corev1.Pod{}
-		if err := r.kube.Get(ctx, types.NamespacedName{Namespace: in.GetNamespace(), Name: in.GetPod()}, pod); apierrors.IsNotFound(err) {
-			pod = nil
-		} else if err != nil {
-			return fmt.Errorf("read pod %q: %w", in.GetPod(), err)
+		var pod corev1.Pod
+		_, err := r.kube.Fetch(ctx, "pod", types.NamespacedName{Namespace: in.GetNamespace(), Name: in.GetPod()}, &pod)
+		if err != nil {
+			return err
 		}
 		policy := &v1alpha1.DatabasePolicy{} // without one, the grade is Normal
 		if namespace, name, ok := strings.Cut(in.GetPolicy(), "/"); ok && len(t.p.Spec.Admits.Grades) > 0 {
@@ -214,30 +222,13 @@ func (r *Reconciler) findNotAdmitted(ctx context.Context, t *statusBuilder, node
 				return err
 			}
 		}
-		why := cmp.Or(notAdmitted(t.p.Spec.Admits, v1alpha1.Engine(in.GetEngine()), pod), gradeNotAdmitted(t.p, policy))
+		policy.Spec.Engine = v1alpha1.Engine(in.GetEngine())
+		why := fit.NotAdmitted(t.p, policy, pod.Labels)
 		if why != "" {
 			t.notAdmitted = append(t.notAdmitted, fmt.Sprintf("%s/%s (%s) on %q", in.GetNamespace(), in.GetPod(), why, node))
 		}
 	}
 	return nil
-}
-
-// notAdmitted explains briefly why a pool does not admit an instance, or returns "". It skips the label
-// check if pod is nil or the selector is invalid.
-func notAdmitted(a *v1alpha1.PoolAdmission, engine v1alpha1.Engine, pod *corev1.Pod) string {
-	if a == nil {
-		return ""
-	}
-	if len(a.Engines) > 0 && !slices.Contains(a.Engines, engine) {
-		return string(engine)
-	}
-	if a.PodSelector == nil || pod == nil {
-		return ""
-	}
-	if admitted, err := metav1.LabelSelectorAsSelector(a.PodSelector); err == nil && !admitted.Matches(labels.Set(pod.Labels)) {
-		return "labels do not match"
-	}
-	return ""
 }
 
 // conclude sets the percentages and the conditions.
@@ -266,11 +257,12 @@ func (t *statusBuilder) conclude() {
 	default:
 		set(v1alpha1.PoolApplied, metav1.ConditionTrue, "Applied", "the agents on all %d nodes enforce the thresholds", st.Nodes)
 	}
-	switch above := suggestMoves(t.hosts); {
-	case len(t.hosts) == 0:
+	switch {
+	case t.reported == 0:
 		meta.RemoveStatusCondition(&st.Conditions, v1alpha1.PoolBelowYellow)
-	case len(above) > 0:
-		set(v1alpha1.PoolBelowYellow, metav1.ConditionFalse, "AboveYellow", "%d nodes exceed a yellow threshold; possible moves, if volumes and affinities allow: %s", len(above), strings.Join(kube.ClipList(above, 8), "; "))
+	case len(t.aboveYellow) > 0:
+		set(v1alpha1.PoolBelowYellow, metav1.ConditionFalse, "AboveYellow", "%d nodes exceed a yellow threshold; possible moves: %s",
+			len(t.aboveYellow), strings.Join(t.suggestions, "; "))
 	default:
 		set(v1alpha1.PoolBelowYellow, metav1.ConditionTrue, "BelowYellow", "no node exceeds a yellow threshold in total")
 	}

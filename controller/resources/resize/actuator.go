@@ -109,7 +109,7 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 		}
 		if no == nil && (down || lifecycle.Restores(z)) { // a starting container cannot wait for the kubelet
 			_, err := ac.setStartSize(ctx, z, x, pod, want, false)
-			no = ac.capacity.rejection(ctx, x, want, err)
+			no = ac.capacity.rejection(ctx, z.Namespace, x, want, err)
 		}
 		if no != nil && no.Transient {
 			return false, no.Message, "", nil

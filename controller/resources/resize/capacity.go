@@ -3,11 +3,8 @@ package resize
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
 	"maps"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
+	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 )
 
 const (
@@ -30,8 +28,6 @@ const (
 	// reasonAboveNUMA means that a size exceeds the NUMA nodes that the instance is pinned to.
 	reasonAboveNUMA   = "AboveNUMANode"
 	aboveRedForbidden = "; the node's NodePool forbids aboveRed"
-	// maxCandidates bounds the requests to the API server for naming other nodes.
-	maxCandidates = 6
 	// reserveFor is long enough for a reservation to survive a change of leader.
 	reserveFor = 10 * time.Minute
 	// reserveEvery is the renewal interval, and reserveAgain the retry interval.
@@ -47,6 +43,7 @@ type capacity struct {
 	kube      *kube.Client
 	agents    Agents
 	inventory *inventory.Inventory
+	clusters  *clusters.Reader
 	log       *slog.Logger
 	now       func() time.Time
 
@@ -62,6 +59,15 @@ func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 	if more.CPU == nil && more.Memory == nil {
 		return nil
 	}
+	err := cp.tryGrowth(ctx, z, x, more)
+	if inventory.Unanswered(err) {
+		return kube.RejectTransient("NotChecked", "could not check the node's capacity for pod %q: %s", x.Pod, causeOf(err))
+	}
+	return cp.rejection(ctx, z.Namespace, x, want, err) // the agent's other errors do not matter if the kubelet writes the limits
+}
+
+// tryGrowth returns the agent's error for a dry run of larger limits.
+func (cp *capacity) tryGrowth(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, more *v1alpha1.ResizeResources) error {
 	forbidden := cp.forbidsAboveRed(ctx, x.Node)
 	// With Raw and Force, the agent checks only the thresholds and the size of the machine and its NUMA
 	// nodes.
@@ -69,15 +75,12 @@ func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: true, Raw: true, Force: true,
 		AboveRed: z.Spec.AboveRed && !forbidden, Desired: &agentpb.ApplyRequest_Size{Size: sizeToPB(more)},
 	})
-	if inventory.Unanswered(err) {
-		return kube.RejectTransient("NotChecked", "could not check the node's capacity for pod %q: %s", x.Pod, causeOf(err))
-	}
-	return cp.rejection(ctx, x, want, err) // the agent's other errors do not matter if the kubelet writes the limits
+	return err
 }
 
 // rejection converts an agent's capacity error to a rejection with advice. It returns nil for other errors.
 func (cp *capacity) rejection(
-	ctx context.Context, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, err error,
+	ctx context.Context, namespace string, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, err error,
 ) *kube.Rejection {
 	above := capacityReason(err)
 	if above == "" {
@@ -86,9 +89,9 @@ func (cp *capacity) rejection(
 	no := kube.Reject(above, "pod %q: %s", x.Pod, causeOf(err))
 	switch above {
 	case reasonAboveNode:
-		no.Message += cp.alternatives(ctx, x, want)
+		no.Message += cp.alternatives(ctx, namespace, x, want)
 	case reasonAboveRed:
-		no.Message += cmp.Or(cp.alternatives(ctx, x, want), "; no other node in the pool is known to have capacity")
+		no.Message += cmp.Or(cp.alternatives(ctx, namespace, x, want), "; no other node in the pool is known to have capacity")
 		if cp.forbidsAboveRed(ctx, x.Node) {
 			no.Message += aboveRedForbidden
 		} else {
@@ -102,72 +105,6 @@ func (cp *capacity) rejection(
 func (cp *capacity) forbidsAboveRed(ctx context.Context, node string) bool {
 	pool, err := cp.inventory.PoolOf(ctx, node)
 	return err != nil || pool != nil && pool.Spec.ForbidAboveRed
-}
-
-// alternatives names up to three other nodes in the pool that could fit the new size, sorted by free
-// capacity in descending order. The result is a suffix for a message, or "".
-func (cp *capacity) alternatives(ctx context.Context, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) string {
-	here, err := inventory.Connected(cp.agents.Status(x.Node))
-	if err != nil {
-		return ""
-	}
-	size := sizeToPB(want)
-	cpu, memory := size.GetCpuMillicores(), size.GetMemoryBytes()
-	for _, in := range here.Reply.GetInstances() {
-		if in.GetPodUid() == x.UID && in.GetContainer() == x.Container {
-			cpu, memory = max(cpu, in.GetResources().GetCpuMillicores()), max(memory, in.GetResources().GetMemoryLimitBytes())
-		}
-	}
-	pods, err := cp.inventory.AgentPods(ctx)
-	if err != nil {
-		return "" // it is only a hint
-	}
-	type candidate struct {
-		node string
-		room float64
-	}
-	var all []candidate
-	for i := range pods {
-		node := pods[i].Spec.NodeName
-		s, err := inventory.Connected(cp.agents.Status(node))
-		if err != nil {
-			continue
-		}
-		p := s.Reply.GetPool()
-		if node == x.Node || p == nil || p.GetNodePool() != here.Reply.GetPool().GetNodePool() {
-			continue
-		}
-		least := 1.0
-		for _, place := range p.GetPlaces() {
-			if place.NumaNode != nil || place.GetCapacity() <= 0 {
-				continue
-			}
-			more := cpu
-			if place.GetResource() == "memory" {
-				more = memory
-			}
-			least = min(least, place.GetRed()-float64(place.GetCommitted()+more)/float64(place.GetCapacity()))
-		}
-		if least >= 0 && len(p.GetPlaces()) > 0 {
-			all = append(all, candidate{node, least})
-		}
-	}
-	slices.SortFunc(all, func(a, b candidate) int { return cmp.Or(cmp.Compare(b.room, a.room), cmp.Compare(a.node, b.node)) })
-	var names []string
-	from, _ := cp.readNode(ctx, x.Node)
-	pod := resized(from.pod(x), x, want)
-	for _, c := range all[:min(maxCandidates, len(all))] {
-		if n, err := cp.readNode(ctx, c.node); err == nil && n.holds(pod) {
-			names = append(names, fmt.Sprintf("node %q", c.node))
-			if len(names) == 3 {
-				break
-			}
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return "; capacity is available on " + strings.Join(names, ", ")
 }
 
 // reservation records when a capacity reservation must be renewed. It is also renewed when the agent's

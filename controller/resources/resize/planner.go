@@ -111,7 +111,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no := mergeRejections(refusals); no != nil {
 		return targets, no, nil
 	}
-	if no := pl.capacity.checkRequests(ctx, targets, &z.Spec.Resources); no != nil {
+	if no := pl.capacity.checkRequests(ctx, z.Namespace, targets, &z.Spec.Resources); no != nil {
 		return targets, no, nil
 	}
 	planned := z.DeepCopy()
@@ -301,7 +301,7 @@ func (pl *planner) checkOnNode(
 		}
 	}
 	if err != nil {
-		return cmp.Or(pl.capacity.rejection(ctx, x, want, err), rejected(x.Pod, err))
+		return cmp.Or(pl.capacity.rejection(ctx, z.Namespace, x, want, err), rejected(x.Pod, err))
 	}
 	if x.Method == methodAgent {
 		no = resizable(pod, x, want) // an agent cannot scale requests

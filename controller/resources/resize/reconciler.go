@@ -23,6 +23,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/leader"
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
+	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 	"github.com/mooring-dev/mooring/controller/safety/disruption"
 	"github.com/mooring-dev/mooring/controller/safety/requester"
 )
@@ -78,13 +79,21 @@ type Reconciler struct {
 
 // NewReconciler returns a Reconciler.
 func NewReconciler(
-	c *kube.Client, agents Agents, inv *inventory.Inventory, gate Gate, term *leader.Term, requesters *requester.Registry,
-	log *slog.Logger, now func() time.Time,
+	c *kube.Client, agents Agents, inv *inventory.Inventory, reader *clusters.Reader, gate Gate, term *leader.Term,
+	requesters *requester.Registry, log *slog.Logger, now func() time.Time,
 ) *Reconciler {
 	agents = &backingOff{Agents: agents, now: now, failures: map[string]failedWrite{}}
 	r := &Reconciler{kube: c, agents: agents, inventory: inv, gate: gate, term: term, requesters: requesters, now: now}
 	r.observer = &observer{kube: c, agents: agents, inventory: inv}
-	r.capacity = &capacity{kube: c, agents: agents, inventory: inv, log: log, now: now, reserved: map[string]reservation{}}
+	r.capacity = &capacity{
+		kube:      c,
+		agents:    agents,
+		inventory: inv,
+		clusters:  reader,
+		log:       log,
+		now:       now,
+		reserved:  map[string]reservation{},
+	}
 	r.actuator = &actuator{kube: c, agents: agents, observer: r.observer, capacity: r.capacity, log: log}
 	r.planner = &planner{kube: c, agents: agents, inventory: inv, observer: r.observer, actuator: r.actuator, capacity: r.capacity, now: now}
 	r.status = &statusWriter{kube: c, agents: agents, requesters: requesters, log: log, now: now}

@@ -81,14 +81,6 @@ func unreserved(c *corev1.Container, x *v1alpha1.ResizeTargetStatus, want *v1alp
 	return fmt.Sprintf(warning, sizeText(low), "set spec.resize.scaleRequests in the policy")
 }
 
-// grantedResources returns what the kubelet has granted to a container whose status has resources.
-func grantedResources(s *corev1.ContainerStatus) corev1.ResourceRequirements {
-	if s.AllocatedResources == nil {
-		return *s.Resources
-	}
-	return corev1.ResourceRequirements{Limits: s.Resources.Limits, Requests: s.AllocatedResources}
-}
-
 // ungranted reports whether a target's request for growth is in the pod's spec, but not in its status.
 func ungranted(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources) bool {
 	s := kube.ContainerStatus(pod, x.Container)
@@ -129,7 +121,7 @@ func (r *Reconciler) Withdraw(
 	if kube.PendingResize(&pod) == nil || c == nil || s == nil || s.Resources == nil {
 		return false, nil
 	}
-	granted := grantedResources(s)
+	granted := kube.GrantedResources(s)
 	back := corev1.ResourceRequirements{Limits: corev1.ResourceList{}, Requests: corev1.ResourceList{}}
 	for _, name := range names {
 		if request, ok := granted.Requests[name]; ok && request.Cmp(c.Resources.Requests[name]) < 0 {

@@ -1,4 +1,4 @@
-package resize
+package fit
 
 import (
 	"testing"
@@ -16,12 +16,16 @@ func TestNodeCountsTheRequestsThatTheKubeletReports(t *testing.T) {
 		"{containerStatuses: [{name: server, allocatedResources: {cpu: 4}, resources: {requests: {cpu: 8}, limits: {cpu: 8}}}]}": 0,
 		"{allocatedResources: {cpu: 4}, resources: {requests: {cpu: 5}}}":                                                        1000,
 	} {
-		var n node
-		require.NoError(t, yaml.Unmarshal([]byte("status: {allocatable: {cpu: 16}}"), &n.Node))
+		var node corev1.Node
+		var pods []corev1.Pod
+		require.NoError(t, yaml.Unmarshal([]byte("status: {allocatable: {cpu: 16}}"), &node))
 		require.NoError(t, yaml.Unmarshal([]byte(`
 - {spec: {containers: [{name: server, resources: {requests: {cpu: 4}}}]}, status: `+status+`}
-- {spec: {containers: [{name: server, resources: {requests: {cpu: 10}}}]}}`), &n.pods))
-		free, _ := n.free(corev1.ResourceCPU)
-		require.Equal(t, want, free, status)
+- {spec: {containers: [{name: server, resources: {requests: {cpu: 10}}}]}}`), &pods))
+		n := NewNode(&node)
+		for i := range pods {
+			n.Add(NewPod(&pods[i]))
+		}
+		require.Equal(t, want, n.Unrequested(corev1.ResourceCPU), status)
 	}
 }

@@ -1,0 +1,141 @@
+package clusters
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/inventory"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/resources/fit"
+	"github.com/mooring-dev/mooring/controller/resources/fit/podspec"
+)
+
+// Database is a policy with its pods.
+type Database struct {
+	Policy *v1alpha1.DatabasePolicy
+	// Members have their probe results, and include the missing ones. A policy that is not accepted has none.
+	Members []inventory.Member
+	// Instances has what the agents report, by pod name.
+	Instances map[string]*agentpb.Instance
+}
+
+func (r *Reader) readDatabases(ctx context.Context) ([]Database, error) {
+	policies, err := r.inventory.Policies(ctx, "", kube.NoCopy)
+	if err != nil {
+		return nil, err
+	}
+
+	databases := make([]Database, len(policies))
+	for i := range policies {
+		d := &databases[i]
+		d.Policy = &policies[i]
+		if meta.IsStatusConditionFalse(d.Policy.Status.Conditions, v1alpha1.PolicyAccepted) {
+			continue
+		}
+
+		members, err := inventory.Members(ctx, r.kube, d.Policy)
+		if err != nil {
+			return nil, err
+		}
+		r.inventory.AddProbeResults(d.Policy, members)
+		d.Members = inventory.WithMissing(d.Policy, members)
+		d.Instances = map[string]*agentpb.Instance{}
+		for _, m := range members {
+			found, _ := r.inventory.InstancesIn(m.Pod) // without its agent, the pod's spec has to do
+			for _, in := range found {
+				if in.GetPodUid() == string(m.Pod.UID) && in.GetPolicy() != "" {
+					d.Instances[m.Pod.Name] = in
+				}
+			}
+		}
+	}
+	return databases, nil
+}
+
+func (r *Reader) addPools(ctx context.Context, nodes []*fit.Node) error {
+	var pools v1alpha1.NodePoolList
+	err := r.kube.List(ctx, &pools, kube.NoCopy)
+	if err != nil {
+		return fmt.Errorf("list node pools: %w", err)
+	}
+
+	for _, n := range nodes {
+		pool := inventory.OnlyPool(pools.Items, n.Labels)
+		if pool != nil {
+			status, _ := r.inventory.StatusOf(n.Name) // Pool.Reported shows an error
+			n.Pool = fit.NewPool(pool, status)
+		}
+	}
+	return nil
+}
+
+func (r *Reader) addMembers(objects *fit.Objects, databases []Database) error {
+	pods := make(map[client.ObjectKey]*fit.Pod, len(objects.Pods))
+	for _, pod := range objects.Pods {
+		pods[client.ObjectKey{Namespace: pod.Namespace, Name: pod.Name}] = pod
+	}
+	pools := map[string]*fit.Pool{}
+	for _, n := range objects.Nodes {
+		pools[n.Name] = n.Pool
+	}
+
+	for _, d := range databases {
+		for _, m := range d.Members {
+			pod := pods[client.ObjectKeyFromObject(m.Pod)]
+			if pod == nil {
+				continue
+			}
+			spec, err := podspec.Unpack(m.Pod)
+			if err != nil {
+				return err
+			}
+
+			in := d.Instances[pod.Name]
+			pod.Member = NewMember(d.Policy, m, fit.SizeOf(spec, d.Policy))
+			addInstance(pod.Member, in)
+			if in == nil && pools[pod.Node] != nil {
+				pools[pod.Node].Commit(pod.Member.Size)
+			}
+		}
+	}
+	return nil
+}
+
+// NewMember describes a policy's pod whose spec has the given size.
+func NewMember(policy *v1alpha1.DatabasePolicy, m inventory.Member, size fit.Amounts) *fit.Member {
+	member := &fit.Member{
+		Policy:    policy,
+		Role:      m.Role,
+		Size:      size,
+		Container: policy.Spec.Container,
+	}
+
+	engine := state.Engine(policy.Spec.Engine)
+	traits := engine.Traits()
+	if !engine.Gateway() && !traits.Stateless {
+		member.Shard = fmt.Sprint(policy.Namespace, "/", policy.Name, "/", m.Cluster, "/", m.Shard)
+		member.IsCopy = m.IsCopy() && (m.Shard != "" || traits.Sharded || traits.Coordinator || traits.MultiPrimary)
+	}
+	return member
+}
+
+// addInstance adds what an agent has measured. The limits that it has written are not in the pod's spec.
+func addInstance(member *fit.Member, in *agentpb.Instance) {
+	member.Container = cmp.Or(in.GetContainer(), member.Container)
+	member.DataDir = in.GetDataDir()
+	member.Size.CPU = cmp.Or(in.GetResources().GetCpuMillicores(), member.Size.CPU)
+	member.Size.Memory = cmp.Or(in.GetResources().GetMemoryLimitBytes(), member.Size.Memory)
+	for _, volume := range in.GetVolumes() {
+		if volume.GetDirectory() == "data" {
+			member.FileSystemBytes = volume.GetSizeBytes()
+			member.FileSystemFree = volume.GetAvailableBytes()
+		}
+	}
+}
