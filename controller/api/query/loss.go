@@ -2,6 +2,9 @@ package query
 
 import "time"
 
+// Each stands for every node in turn in spec.without, or for every value of a label.
+const Each = "each"
+
 // Losses answers a query of type Loss.
 type Losses struct {
 	// Time is when the cluster was read.

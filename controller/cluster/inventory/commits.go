@@ -22,6 +22,23 @@ type CommitRule struct {
 	Unidentified int
 }
 
+// AcknowledgersLeft counts the servers that would still acknowledge a primary's commits. A lost member may be any of
+// the unidentified standbys.
+func (r *CommitRule) AcknowledgersLeft(primary Member, shard []Member, lost func(Member) bool) int {
+	identified := 0
+	unidentified := r.Unidentified
+	for _, m := range shard {
+		switch {
+		case m.Pod.UID == primary.Pod.UID:
+		case m.Acknowledges == nil && lost(m):
+			unidentified--
+		case m.Acknowledges != nil && *m.Acknowledges && !lost(m) && m.SharesShard(primary):
+			identified++
+		}
+	}
+	return identified + max(0, unidentified)
+}
+
 // ObservedRole returns the role that the server reports, or else the one in its files. It ignores labels.
 func (m Member) ObservedRole() v1alpha1.Role {
 	return cmp.Or(m.ReportedRole, v1alpha1.Role(m.configured.GetRole()))

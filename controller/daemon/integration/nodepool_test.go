@@ -19,7 +19,8 @@ import (
 func pooled(w *world, change ...func(*v1alpha1.NodePool)) {
 	w.Helper()
 	for _, n := range []struct{ name, tier string }{{"n0", "core"}, {"n1", "core"}, {"n2", "test"}} {
-		if err := w.kube.Create(w.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: n.name, Labels: map[string]string{"tier": n.tier}}}); err != nil {
+		err := w.kube.Create(w.Context(), roomyNode(n.name, "tier", n.tier))
+		if err != nil {
 			require.ErrorContains(w, err, "already exists")
 		}
 	}
@@ -34,6 +35,28 @@ func pooled(w *world, change ...func(*v1alpha1.NodePool)) {
 		c(p)
 	}
 	require.NoError(w, w.kube.Create(w.Context(), p))
+}
+
+// roomyNode has 16 CPUs and 64Gi, and a label.
+func roomyNode(name, key, value string) *corev1.Node {
+	n := &corev1.Node{}
+	n.Name = name
+	n.Labels = map[string]string{key: value}
+	n.Status.Allocatable = cpuAndMemory("16", "64Gi")
+	n.Status.Allocatable[corev1.ResourcePods] = resource.MustParse("110")
+	return n
+}
+
+// addSpare adds a node without instances to the pool "core".
+func (w *world) addSpare(name string) {
+	w.Helper()
+	require.NoError(w, w.kube.Create(w.Context(), roomyNode(name, "tier", "core")))
+	spare := *w.agents.nodes["n1"]
+	spare.reply = &agentpb.StatusReply{Pool: &agentpb.Pool{NodePool: "core", Places: []*agentpb.PoolPlace{
+		{Resource: "cpu", Capacity: 10000, Blue: 0.6, Yellow: 0.75, Red: 0.9},
+		{Resource: "memory", Capacity: 4 << 30, Blue: 0.7, Yellow: 0.8, Red: 0.88},
+	}}}
+	w.agents.nodes[name] = &spare
 }
 
 // measured has agents say what they make of their pool: instances may use that many of ten
@@ -171,14 +194,16 @@ func redLine(w *world, node string, most *int64) {
 func TestAResizeAboveTheRedLineIsRefusedWithWhereThereIsRoom(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
-	w.measured("core", 9500, 9500, 2500)
+	pooled(w)
+	w.measured("core", 2500, 9500, 2500)
+	w.addSpare("spare")
 	w.agentPods()
 	most := int64(1500 << 20)
 	redLine(w, "n1", &most)
 	w.newResize()
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveRed, "1500 MiB would fit", `capacity is available on node "n2"`, "aboveRed")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveRed, "1500 MiB would fit", `capacity is available on node "spare";`, "aboveRed")
 	require.NotContains(t, z.Status.Conditions[0].Message, "--above-red")
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 

@@ -30,6 +30,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
 	"github.com/mooring-dev/mooring/controller/resources/resize"
 	"github.com/mooring-dev/mooring/controller/resources/topology"
+	"github.com/mooring-dev/mooring/controller/resources/whatif"
 	"github.com/mooring-dev/mooring/controller/safety/disruption"
 	"github.com/mooring-dev/mooring/controller/safety/killswitch"
 	"github.com/mooring-dev/mooring/controller/safety/requester"
@@ -120,6 +121,14 @@ func New(d Dependencies) *Reconcilers {
 	workflows := workflow.NewReconciler(workflowPlanner, reporter, r.Term, requesters, d.Log, d.Now)
 	schedules := schedule.NewReconciler(d.Kube, workflowPlanner, reporter, requesters, d.Now)
 	resizes := resize.NewReconciler(d.Kube, d.Agents, r.Inventory, r.Clusters, gate, r.Term, requesters, d.Log, d.Now)
+
+	answers := &whatif.Service{
+		Kube:     d.Kube,
+		Clusters: r.Clusters,
+		Resizes:  resizes,
+	}
+	r.Queries[v1alpha1.QueryFit] = answers.AnswerFit
+	r.Queries[v1alpha1.QueryLoss] = answers.AnswerLoss
 
 	orphans := experiment.NewOrphanCollector(d.Kube, d.Agents, d.Log)
 	r.Syncer = policy.NewSyncer(d.Kube, d.Agents, r.Inventory, orphans, r.Term, d.Log, d.Now)

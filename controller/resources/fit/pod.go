@@ -242,6 +242,22 @@ func (p *Pod) DataClaim() string {
 	return ""
 }
 
+// WithSpec returns the same instance with another spec. The limits, where positive, are its new size.
+func (p *Pod) WithSpec(spec *corev1.Pod, limits Amounts) *Pod {
+	changed := NewPod(spec)
+	if p.Member != nil {
+		changed.Member = new(*p.Member)
+		changed.Member.Size.CPU = cmp.Or(limits.CPU, p.Member.Size.CPU)
+		changed.Member.Size.Memory = cmp.Or(limits.Memory, p.Member.Size.Memory)
+	}
+	return changed
+}
+
+// IsReplaced reports whether a controller would recreate the pod on another node. A static pod belongs to its Node.
+func (p *Pod) IsReplaced() bool {
+	return !p.terminating && p.Owner != "" && p.Owner != "DaemonSet" && p.Owner != "Node"
+}
+
 func (p *Pod) key() types.NamespacedName { return keyOf(p.Namespace, p.Name) }
 
 func keyOf(namespace, name string) types.NamespacedName {

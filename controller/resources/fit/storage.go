@@ -172,3 +172,14 @@ func (s *Storage) driverOf(claim *corev1.PersistentVolumeClaim) string {
 func (s *Storage) classOf(claim *corev1.PersistentVolumeClaim) *storagev1.StorageClass {
 	return s.classes[volumehelper.GetPersistentVolumeClaimClass(claim)]
 }
+
+// ClassName returns the class that a claim has or would get, or nil.
+func (s *Storage) ClassName(claim *corev1.PersistentVolumeClaim) *string {
+	switch {
+	case volumehelper.PersistentVolumeClaimHasClass(claim):
+		return new(volumehelper.GetPersistentVolumeClaimClass(claim))
+	case s.defaultClass != nil:
+		return new(s.defaultClass.Name)
+	}
+	return nil
+}

@@ -148,14 +148,7 @@ func (s *Search) renew(old *corev1.PersistentVolumeClaim) *corev1.PersistentVolu
 	claim.Namespace = old.Namespace
 	claim.Name = old.Name
 	claim.Spec.VolumeName = ""
-
-	defaultClass := s.plan.cluster.Storage.defaultClass
-	switch {
-	case volumehelper.PersistentVolumeClaimHasClass(old):
-		claim.Spec.StorageClassName = new(volumehelper.GetPersistentVolumeClaimClass(old))
-	case defaultClass != nil:
-		claim.Spec.StorageClassName = &defaultClass.Name
-	}
+	claim.Spec.StorageClassName = s.plan.cluster.Storage.ClassName(old)
 
 	if s.Storage > sizeOf(old) && old.Name == s.Pod.DataClaim() {
 		claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: *resource.NewQuantity(s.Storage, resource.BinarySI)}

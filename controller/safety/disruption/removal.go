@@ -101,22 +101,12 @@ func (p *Claim) needCommits(target inventory.Member, faulted map[types.UID]bool)
 	return nil
 }
 
-// acknowledgersLeft counts the servers that would still acknowledge a primary's commits. A lost member may be any of
-// the unidentified standbys.
+// acknowledgersLeft counts the servers that would still acknowledge a primary's commits.
 func (p *Claim) acknowledgersLeft(rule inventory.CommitRule, primary inventory.Member, shard []inventory.Member, faulted map[types.UID]bool) int {
-	identified, unidentified := 0, rule.Unidentified
-	for _, m := range shard {
+	return rule.AcknowledgersLeft(primary, shard, func(m inventory.Member) bool {
 		failed := (m.Unavailable() || m.Unconfirmed()) && !p.tolerated[m.Pod.Name]
-		lost := p.targets(m) || faulted[m.Pod.UID] || failed
-		switch {
-		case m.Pod.UID == primary.Pod.UID:
-		case m.Acknowledges == nil && lost:
-			unidentified--
-		case m.Acknowledges != nil && *m.Acknowledges && !lost && m.SharesShard(primary):
-			identified++
-		}
-	}
-	return identified + max(0, unidentified)
+		return p.targets(m) || faulted[m.Pod.UID] || failed
+	})
 }
 
 // mayBePrimary trusts a label only if that says "primary".

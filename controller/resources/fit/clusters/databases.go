@@ -108,6 +108,19 @@ func (r *Reader) addMembers(objects *fit.Objects, databases []Database) error {
 	return nil
 }
 
+func (r *Reader) undeclared(nodes []*fit.Node) map[string][]*agentpb.Instance {
+	byNode := map[string][]*agentpb.Instance{}
+	for _, n := range nodes {
+		status, _ := r.inventory.StatusOf(n.Name) // many nodes have no agent
+		for _, in := range inventory.ManagedInstances(status) {
+			if in.GetPolicy() == "" {
+				byNode[n.Name] = append(byNode[n.Name], in)
+			}
+		}
+	}
+	return byNode
+}
+
 // NewMember describes a policy's pod whose spec has the given size.
 func NewMember(policy *v1alpha1.DatabasePolicy, m inventory.Member, size fit.Amounts) *fit.Member {
 	member := &fit.Member{

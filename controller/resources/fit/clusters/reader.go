@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
@@ -38,6 +39,8 @@ type Snapshot struct {
 	*fit.Cluster
 	Time      time.Time
 	Databases []Database
+	// Undeclared has the databases without a policy, by node.
+	Undeclared map[string][]*agentpb.Instance
 
 	reuse time.Duration
 }
@@ -131,6 +134,7 @@ func (r *Reader) read(ctx context.Context) (*Snapshot, error) {
 		return nil, err
 	}
 
+	s.Undeclared = r.undeclared(objects.Nodes)
 	s.Cluster = fit.NewCluster(objects)
 	size := len(objects.Nodes) + len(objects.Pods) + len(objects.Storage.Claims) + len(objects.Storage.Volumes)
 	s.reuse = time.Duration(size-cheapObjects) * reusePerObject

@@ -1,0 +1,219 @@
+// Package loss predicts what survives the loss of nodes: which shards accept writes, whether the promoted replicas can
+// carry their primaries' peaks, and which pods can be recreated. It does no I/O.
+package loss
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/resources/fit"
+	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
+)
+
+// nodeSet has the names of the lost nodes.
+type nodeSet map[string]bool
+
+// Model simulates losses in one snapshot. Its results name only what belongs to one namespace, but they account for the
+// pods of all.
+type Model struct {
+	snapshot *clusters.Snapshot
+	// namespace is empty for all.
+	namespace string
+	// exposed has the shards that the loss of each node can affect.
+	exposed map[string][]*shard
+	loads   loads
+}
+
+// NewModel returns the model for a namespace, or for all if that is empty.
+func NewModel(snapshot *clusters.Snapshot, namespace string) *Model {
+	m := &Model{
+		snapshot:  snapshot,
+		namespace: namespace,
+		exposed:   map[string][]*shard{},
+		loads:     newLoads(snapshot),
+	}
+	for i := range snapshot.Databases {
+		for _, s := range shardsOf(&snapshot.Databases[i]) {
+			for _, node := range s.nodes() {
+				m.exposed[node] = append(m.exposed[node], s)
+			}
+		}
+	}
+	return m
+}
+
+func (m *Model) shows(namespace string) bool { return m.namespace == "" || m.namespace == namespace }
+
+// Concerns reports whether a node has a database of the namespace.
+func (m *Model) Concerns(n *fit.Node) bool {
+	declared := func(s *shard) bool { return m.shows(s.policy.Namespace) }
+	return slices.ContainsFunc(m.exposed[n.Name], declared) || len(m.undeclared(n)) > 0
+}
+
+// Simulate loses all nodes of a domain at once.
+func (m *Model) Simulate(d Domain) query.Loss {
+	lost := nodeSet{}
+	for _, n := range d.Nodes {
+		lost[n.Name] = true
+	}
+
+	loss := query.Loss{
+		Without: d.Name,
+		Nodes:   len(d.Nodes),
+		Shards:  m.shards(d.Nodes, lost),
+		Pods:    m.recreate(d.Nodes),
+	}
+	loss.Verdict = m.verdict(&loss)
+	return loss
+}
+
+func (m *Model) shards(nodes []*fit.Node, lost nodeSet) []query.ShardLoss {
+	var rows []query.ShardLoss
+	var outcomes []outcome
+	seen := map[*shard]bool{}
+	for _, n := range nodes {
+		rows = append(rows, m.undeclared(n)...)
+		for _, s := range m.exposed[n.Name] {
+			if !seen[s] {
+				seen[s] = true
+				outcomes = append(outcomes, s.without(lost))
+			}
+		}
+	}
+	spreadOutages(outcomes)
+
+	promoted := promotions(outcomes)
+	for _, o := range outcomes {
+		row := o.row(lost)
+		if !m.shows(row.Namespace) || row.Lost == nil && row.Writes == query.WritesContinue {
+			continue
+		}
+		if len(o.successors) > 0 {
+			row.Peak = new(m.loads.check(o, promoted))
+		}
+		rows = append(rows, row)
+	}
+
+	slices.SortFunc(rows, func(a, b query.ShardLoss) int {
+		return cmp.Or(
+			Compare(shardVerdict(&b), shardVerdict(&a)),
+			cmp.Compare(a.Namespace, b.Namespace),
+			cmp.Compare(a.Policy, b.Policy),
+			cmp.Compare(a.Shard, b.Shard),
+		)
+	})
+	return rows
+}
+
+// undeclared has a row for each database on a node that no policy declares.
+func (m *Model) undeclared(n *fit.Node) []query.ShardLoss {
+	var rows []query.ShardLoss
+	for _, in := range m.snapshot.Undeclared[n.Name] {
+		if !m.shows(in.GetNamespace()) {
+			continue
+		}
+		name := cmp.Or(in.GetPod(), in.GetId())
+		rows = append(rows, query.ShardLoss{
+			Namespace: in.GetNamespace(),
+			Shard:     name,
+			Lost:      []string{name},
+			Writes:    query.WritesUnknown,
+			Reason:    "no DatabasePolicy declares it",
+		})
+	}
+	return rows
+}
+
+// recreate finds new nodes for the lost pods.
+func (m *Model) recreate(nodes []*fit.Node) []query.PodFit {
+	plan := fit.NewPlan(m.snapshot.Cluster)
+	var pods []*fit.Pod
+	for _, n := range nodes {
+		plan.Lose(n)
+		for _, pod := range n.Pods {
+			if pod.Member != nil || pod.IsReplaced() {
+				pods = append(pods, pod)
+			}
+		}
+	}
+	slices.SortFunc(pods, recreationOrder)
+
+	var rows []query.PodFit
+	for _, pod := range pods {
+		row := plan.Place(fit.Request{
+			Pod:     pod,
+			Purpose: fit.Recreate,
+		})
+		if row.Verdict == query.Fits && pod.Owner == "" {
+			row.Reason = cmp.Or(row.Reason, "no controller recreates the pod")
+		}
+		if m.shows(pod.Namespace) && (pod.Member != nil || row.Node == "") {
+			rows = append(rows, row)
+		}
+	}
+
+	slices.SortFunc(rows, func(a, b query.PodFit) int {
+		return cmp.Or(fit.Compare(b.FitAnswer, a.FitAnswer), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod))
+	})
+	return rows
+}
+
+// recreationOrder puts databases after other pods of the same priority. A Deployment replaces a pod at once, while a
+// StatefulSet waits until the old one is deleted by force.
+func recreationOrder(a, b *fit.Pod) int {
+	turn := func(pod *fit.Pod) int {
+		if pod.Member == nil {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(
+		cmp.Compare(b.Priority, a.Priority),
+		cmp.Compare(turn(a), turn(b)),
+		cmp.Compare(b.Requests.Memory, a.Requests.Memory),
+		cmp.Compare(a.Namespace, b.Namespace),
+		cmp.Compare(a.Name, b.Name),
+	)
+}
+
+func (m *Model) verdict(loss *query.Loss) query.LossVerdict {
+	verdicts := []query.LossVerdict{query.Survives}
+	for i := range loss.Shards {
+		verdicts = append(verdicts, shardVerdict(&loss.Shards[i]))
+	}
+	for _, row := range loss.Pods {
+		if m.snapshot.Pod(row.Namespace, row.Pod).Member != nil {
+			verdicts = append(verdicts, fitVerdict(row.Verdict))
+		}
+	}
+	return slices.MaxFunc(verdicts, Compare)
+}
+
+func shardVerdict(row *query.ShardLoss) query.LossVerdict {
+	switch {
+	case row.Writes == query.WritesStop:
+		return query.Outage
+	case row.Writes == query.WritesUnknown:
+		return query.LossUnknown
+	case row.Peak != nil:
+		return fitVerdict(row.Peak.Verdict)
+	}
+	return query.Survives
+}
+
+func fitVerdict(v query.FitVerdict) query.LossVerdict {
+	switch v {
+	case query.Fits:
+		return query.Survives
+	case query.FitUnknown:
+		return query.LossUnknown
+	}
+	return query.Degraded
+}
+
+// Compare orders verdicts from the best to the worst.
+func Compare(a, b query.LossVerdict) int {
+	order := []query.LossVerdict{query.Survives, query.LossUnknown, query.Degraded, query.Outage}
+	return cmp.Compare(slices.Index(order, a), slices.Index(order, b))
+}
