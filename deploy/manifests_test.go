@@ -18,6 +18,8 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/mooring-dev/mooring/controller/cluster/trends"
 )
 
 func TestEveryManifestIsOfItsTypeAndOurs(t *testing.T) {
@@ -254,7 +256,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 			if slices.Contains(r.Resources, "nodes") {
 				require.Subset(t, []string{"get", "list", "watch"}, r.Verbs, "%s: node pools go by labels, and nobody changes a node", name)
 			}
-			if slices.Contains(r.Resources, "configmaps") {
+			if slices.Contains(r.Resources, "configmaps") && !slices.Equal(r.ResourceNames, trends.ConfigMapNames()) {
 				require.Equal(t, []string{"create"}, r.Verbs, "%s: reports are stored, and nothing of others is read or changed", name)
 			}
 		}
@@ -283,7 +285,8 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 		"backups  list", "physicalbackups  list", "mysqlbackups  list", "vitessbackups  list", "perconapgbackups  list",
 		"perconaxtradbclusterbackups  list", "perconaservermysqlbackups  list", "perconaservermongodbbackups  list",
 	}, lines("ClusterRole mooring-controller"))
-	require.ElementsMatch(t, []string{"leases  create", "leases mooring-controller get,update"}, lines("Role mooring-controller"))
+	ownTrends := "configmaps " + strings.Join(trends.ConfigMapNames(), ",") + " get,update"
+	require.ElementsMatch(t, []string{"leases  create", "leases mooring-controller get,update", ownTrends}, lines("Role mooring-controller"))
 	require.Equal(t, []string{"diagnosticqueries  create,get,delete", "databasepolicies  get,list"}, lines("ClusterRole mooring-diagnose"))
 	for _, l := range lines("ClusterRole mooring-view") {
 		require.True(t, strings.HasSuffix(l, " get,list,watch"), "mooring-view may %s", l)

@@ -418,6 +418,7 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	wg.Go(func() { c.compareShards(ctx) })
 	wg.Go(func() { wait.UntilWithContext(ctx, c.r.MarkOriginals, wiring.MarkInterval) })
 	wg.Go(func() { c.r.Inspector.Export(ctx) })
+	wg.Go(func() { c.r.Trends.Run(ctx, c.log) })
 	for range workers {
 		for _, q := range c.queues.All() {
 			wg.Go(func() { c.work(ctx, q) })

@@ -17,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/leader"
+	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/drills/archive"
 	"github.com/mooring-dev/mooring/controller/drills/experiment"
 	"github.com/mooring-dev/mooring/controller/drills/reporting"
@@ -83,6 +84,7 @@ type Reconcilers struct {
 	Inventory   *inventory.Inventory
 	Clusters    *clusters.Reader
 	Inspector   *inspect.Inspector
+	Trends      *trends.Store
 	Syncer      *policy.Syncer
 	Liveness    *policy.Liveness
 	Experiments *experiment.Reconciler
@@ -108,6 +110,13 @@ func New(d Dependencies) *Reconcilers {
 	r.Term = leader.NewTerm(d.Now)
 	r.Inventory = inventory.New(d.Kube, d.Agents, d.Place)
 	r.Clusters = clusters.NewReader(d.Kube, r.Inventory, d.Now)
+	r.Trends = &trends.Store{
+		Kube:      d.Kube,
+		Agents:    d.Agents,
+		Inventory: r.Inventory,
+		Namespace: d.Place.Namespace,
+		Now:       d.Now,
+	}
 	requesters := requester.NewRegistry(d.Kube, d.Place.Namespace)
 	d.Kube.BeforeWrite = requesters.RecordOwn
 	r.trail = requester.NewTrail(requesters, d.Log)
@@ -135,7 +144,7 @@ func New(d Dependencies) *Reconcilers {
 	r.Liveness = policy.NewLiveness(d.Agents, r.Inventory, d.Now)
 	r.Topology = topology.NewPublisher(d.Kube, d.Agents, r.Inventory, r.Metrics.errors, d.Registry, d.Log, d.Now)
 
-	r.Inspector = &inspect.Inspector{Cache: d.Kube, Agents: d.Agents, Inventory: r.Inventory, Now: d.Now}
+	r.Inspector = &inspect.Inspector{Cache: d.Kube, Agents: d.Agents, Inventory: r.Inventory, Trends: r.Trends, Now: d.Now}
 	r.Queries[v1alpha1.QueryInspect] = r.Inspector.Answer
 	d.Registry.MustRegister(r.Inspector)
 
@@ -158,7 +167,7 @@ func New(d Dependencies) *Reconcilers {
 		KindSchedule: schedules.Reconcile,
 		KindConfig:   killswitch.NewReconciler(d.Kube, d.Agents, r.Inventory, requesters, d.Log).Reconcile,
 	}
-	r.byKind[KindAutoscale] = autoscale.NewReconciler(d.Kube, r.Inventory, r.Clusters, resizes, gate, r.trail, d.Now).Reconcile
+	r.byKind[KindAutoscale] = autoscale.NewReconciler(d.Kube, r.Inventory, r.Clusters, r.Trends, resizes, gate, r.trail, d.Now).Reconcile
 	if d.NodeTopologies {
 		r.byKind[KindTopology] = r.Topology.Reconcile
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
@@ -29,6 +30,7 @@ type Inspector struct {
 	Cache     client.Reader
 	Agents    inventory.Agents
 	Inventory *inventory.Inventory
+	Trends    *trends.Store
 	Now       func() time.Time
 
 	scores atomic.Pointer[[]prometheus.Metric]
@@ -49,6 +51,7 @@ type scope struct {
 type cluster struct {
 	*scope
 	inventory *inventory.Inventory
+	trends    *trends.Store
 	policy    *v1alpha1.DatabasePolicy
 	name      string
 	members   []inventory.Member
@@ -169,7 +172,7 @@ func (x *Inspector) clustersOf(ctx context.Context, s *scope, p *v1alpha1.Databa
 			name += "/" + m.OperatorCluster
 		}
 		if clusters[name] == nil {
-			clusters[name] = &cluster{scope: s, inventory: x.Inventory, policy: p, name: name, obstacle: obstacle}
+			clusters[name] = &cluster{scope: s, inventory: x.Inventory, trends: x.Trends, policy: p, name: name, obstacle: obstacle}
 		}
 		clusters[name].members = append(clusters[name].members, m)
 	}

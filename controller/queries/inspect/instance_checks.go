@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
+	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
@@ -25,8 +26,6 @@ const (
 	maxLagBytes = 16 << 20
 
 	minFree, minTimeToFull = 0.1, 14 * day
-	// minObserved keeps a short burst of writes from being extrapolated over weeks.
-	minObserved = time.Hour
 
 	probeRemedy = "set spec.probe in the policy, and check its result with `kubectl mooring describe instance POD`"
 )
@@ -64,10 +63,15 @@ func replicationLag(m inventory.Member, in inventory.Instance) observation {
 	return observed(report.CheckUnknown, "no probe reports the lag").withRemedy(probeRemedy)
 }
 
-func diskSpace(_ inventory.Member, in inventory.Instance) observation {
+func diskSpace(c *cluster) []observation {
+	return eachInstance(c.diskSpaceOf)(c)
+}
+
+func (c *cluster) diskSpaceOf(_ inventory.Member, in inventory.Instance) observation {
 	var all []observation
 	for _, v := range in.GetVolumes() {
-		all = append(all, volumeSpace(v))
+		outlook := c.trends.Forecast(trends.FileSystemOf(in.Status.Reply, in.Instance, v), c.now)
+		all = append(all, volumeSpace(v, outlook, c.now))
 	}
 	if !slices.ContainsFunc(in.GetVolumes(), func(v *agentpb.Volume) bool { return v.GetDirectory() == "data" }) {
 		all = append(all, notMeasured)
@@ -75,16 +79,17 @@ func diskSpace(_ inventory.Member, in inventory.Instance) observation {
 	return slices.MinFunc(all, worstFirst)
 }
 
-func volumeSpace(v *agentpb.Volume) observation {
+func volumeSpace(v *agentpb.Volume, outlook trends.VolumeForecast, now time.Time) observation {
 	const remedy = "free space, or expand the volume with spec.volume or spec.autoscale.volume"
-	free, left := float64(v.GetAvailableBytes())/float64(max(1, v.GetSizeBytes())), v.GetFullIn().AsDuration()
+	free := float64(v.GetAvailableBytes()) / float64(max(1, v.GetSizeBytes()))
+	left := outlook.Expected.Sub(now)
 	switch {
 	case free < minFree:
 		return observed(report.CheckFailed, "%s is %.1f%% free", v.GetDirectory(), 100*free).withRemedy(remedy)
-	case v.GetObserved().AsDuration() < minObserved:
+	case !outlook.Growth.Known:
 		return observed(report.CheckUnknown, "%s is %.0f%% free, and its growth is not known yet", v.GetDirectory(), 100*free).
 			withRemedy("wait until the agent has measured the volume for an hour")
-	case v.FullIn == nil:
+	case outlook.Expected.IsZero():
 		return observed(report.CheckPassed, "%s is %.0f%% free, and lasts over a year", v.GetDirectory(), 100*free)
 	}
 	return failedIf(left < minTimeToFull, "%s is %.0f%% free, and full in %.1f days", v.GetDirectory(), 100*free, left.Hours()/24).

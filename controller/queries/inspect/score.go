@@ -32,7 +32,7 @@ var checks = []struct {
 	{"shared-node", 10, exceptGateways(eachShard(sharedNode))},
 	{"shared-zone", 5, exceptGateways(eachShard(sharedZone))},
 	{"replication-lag", 10, exceptGateways(replication)},
-	{"disk-space", 10, exceptGateways(eachInstance(diskSpace))},
+	{"disk-space", 10, exceptGateways(diskSpace)},
 	{"limits", 5, eachInstance(limits)},
 	{"throttling", 5, eachInstance(throttling)},
 	{"remote-memory", 3, exceptGateways(eachInstance(remoteMemory))},

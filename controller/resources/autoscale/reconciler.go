@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 	"github.com/mooring-dev/mooring/controller/safety/requester"
 )
@@ -42,6 +43,7 @@ type Reconciler struct {
 	kube      *kube.Client
 	inventory *inventory.Inventory
 	clusters  *clusters.Reader
+	trends    *trends.Store
 	validator Validator
 	gate      Gate
 	trail     *requester.Trail
@@ -52,13 +54,14 @@ type Reconciler struct {
 
 // NewReconciler returns a Reconciler.
 func NewReconciler(
-	c *kube.Client, inv *inventory.Inventory, reader *clusters.Reader, v Validator, gate Gate, trail *requester.Trail,
-	now func() time.Time,
+	c *kube.Client, inv *inventory.Inventory, reader *clusters.Reader, history *trends.Store, v Validator, gate Gate,
+	trail *requester.Trail, now func() time.Time,
 ) *Reconciler {
 	return &Reconciler{
 		kube:      c,
 		inventory: inv,
 		clusters:  reader,
+		trends:    history,
 		validator: v,
 		gate:      gate,
 		trail:     trail,

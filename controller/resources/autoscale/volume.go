@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/trends"
 )
 
 const (
@@ -53,10 +54,11 @@ type claimCheck struct {
 
 // scaleVolume reports the forecast for a member's data volume, and expands the volume if the policy calls for it.
 func (p *pass) scaleVolume(ctx context.Context, c *cluster, m *member, row *v1alpha1.AutoscaleStatus) {
-	report := m.instance.GetAutoscale()
-	if at := report.GetVolumeFullAt(); at.IsValid() {
-		row.VolumeFullAt = new(metav1.NewTime(at.AsTime().Truncate(time.Minute)))
+	fullAt := p.volumeFullAt(m, c.now)
+	if !fullAt.IsZero() {
+		row.VolumeFullAt = new(metav1.NewTime(fullAt.Truncate(time.Minute)))
 	}
+
 	check := p.before.claims[m.Pod.UID]
 	measured, size := m.volumeDemand(check.volume)
 	if peer := p.peerVolume(c, m, check); peer.Wanted > measured.Wanted {
@@ -85,6 +87,24 @@ func (p *pass) scaleVolume(ctx context.Context, c *cluster, m *member, row *v1al
 		}
 	}
 	row.Volume = scalingStatus(memory, check.capacity, wanted, cmp.Or(check.obstacle, limited))
+}
+
+// volumeFullAt returns when a member's data volume will be full, or zero. It prefers the daily trend of the shard.
+func (p *pass) volumeFullAt(m *member, now time.Time) time.Time {
+	for _, v := range m.instance.GetVolumes() {
+		if v.GetDirectory() == "data" {
+			fileSystem := trends.FileSystemOf(m.instance.Status.Reply, m.instance.Instance, v)
+
+			return p.trends.Forecast(fileSystem, now).Expected
+		}
+	}
+
+	at := m.instance.GetAutoscale().GetVolumeFullAt()
+	if !at.IsValid() {
+		return time.Time{}
+	}
+
+	return at.AsTime()
 }
 
 // volumeDemand returns what a member's data volume needs, and the size of its file system if that is measured.

@@ -225,6 +225,17 @@ rules:
   resources: [leases]
   resourceNames: [mooring-controller]
   verbs: [get, update]
+# The daily trends of the shards.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [
+    mooring-trends-00, mooring-trends-01, mooring-trends-02, mooring-trends-03, mooring-trends-04, mooring-trends-05,
+    mooring-trends-06, mooring-trends-07, mooring-trends-08, mooring-trends-09, mooring-trends-10, mooring-trends-11,
+    mooring-trends-12, mooring-trends-13, mooring-trends-14, mooring-trends-15, mooring-trends-16, mooring-trends-17,
+    mooring-trends-18, mooring-trends-19, mooring-trends-20, mooring-trends-21, mooring-trends-22, mooring-trends-23,
+    mooring-trends-24, mooring-trends-25, mooring-trends-26, mooring-trends-27, mooring-trends-28, mooring-trends-29,
+    mooring-trends-30, mooring-trends-31]
+  verbs: [get, update]
 {{- if .Values.controller.webhook }}
 # Where the API server finds the webhook.
 - apiGroups: [discovery.k8s.io]
