@@ -44,10 +44,14 @@ const (
 	ResourceStorage Resource = "storage"
 )
 
-// Format formats an amount of the resource.
+// Format formats an amount of the resource. It returns "" for 0.
 func (r Resource) Format(amount int64) string {
+	if amount == 0 {
+		return ""
+	}
+
 	if r == ResourceCPU {
-		return units.Digits(float64(amount) / 1000)
+		return units.Number(float64(amount) / 1000)
 	}
 
 	return units.Bytes(amount)
@@ -73,6 +77,15 @@ func (u Usage) Share() float64 {
 	}
 
 	return float64(u.Peak+u.Others) / float64(u.Capacity)
+}
+
+// Describe formats an amount with its share of the capacity, such as "12Gi (75%)".
+func (u Usage) Describe(resource Resource, amount int64) string {
+	if amount == 0 || u.Capacity == 0 {
+		return resource.Format(amount)
+	}
+
+	return fmt.Sprintf("%s (%.0f%%)", resource.Format(amount), 100*float64(amount)/float64(u.Capacity))
 }
 
 // CompareUrgency orders what fills first, and then what is fullest, before the rest.
@@ -246,6 +259,11 @@ type PeakPair struct {
 	CombinedMillicores int64 `json:"combinedMillicores"`
 }
 
+// String compares the combined peak with the sum of the peaks.
+func (p PeakPair) String() string {
+	return ResourceCPU.Format(p.CombinedMillicores) + " of " + ResourceCPU.Format(p.Peaks[0].Millicores+p.Peaks[1].Millicores) + " CPUs"
+}
+
 // WeeklyPeak is the busiest hour of an instance.
 type WeeklyPeak struct {
 	// Instance is "namespace/pod".
@@ -377,14 +395,44 @@ func (c *Capacity) Unknown() int {
 	return count
 }
 
-// Gaps describes what the reply lacks, in one sentence each.
-func (c *Capacity) Gaps() []string {
-	var gaps []string
+// Summary says in a sentence what fills first.
+func (c *Capacity) Summary() string {
+	filling := c.Filling()
 
-	unknown := c.Unknown()
-	if unknown > 0 {
-		gaps = append(gaps, fmt.Sprintf("No forecast for %s. A trend needs 7 days of data.", units.Counted(unknown, "resource")))
+	switch {
+	case len(filling) > 0:
+		first := filling[0]
+		if first.Usage.Outlook.State == OutlookFull {
+			return fmt.Sprintf("The %s of %s %s is full.", first.Resource, first.Kind, first.Name)
+		}
+
+		return fmt.Sprintf("The %s of %s %s fills first: %s.", first.Resource, first.Kind, first.Name, first.Usage.Outlook)
+	case c.Unknown() > 0 || len(c.Unmeasured) > 0 || len(c.Silent) > 0:
+		return "It is not known yet what fills first."
+	case len(c.Instances) == 0:
+		return "No database was found."
+	case !slices.ContainsFunc(c.ByUrgency(), func(e Exhaustion) bool { return e.Usage.Outlook.Hours > 0 }):
+		return "There are no forecasts. They need a DatabasePolicy, and a limit or a volume."
 	}
+
+	return "No trend fills anything within a year."
+}
+
+// Gaps describes what the reply lacks.
+func (c *Capacity) Gaps() []string {
+	unknown := c.Unknown()
+	if unknown == 0 {
+		return c.UsageGaps()
+	}
+
+	forecasts := fmt.Sprintf("No forecast for %s. A trend needs 7 days of data.", units.Counted(unknown, "resource"))
+
+	return append([]string{forecasts}, c.UsageGaps()...)
+}
+
+// UsageGaps describes what the peaks and the advice lack.
+func (c *Capacity) UsageGaps() []string {
+	var gaps []string
 
 	young := c.Young()
 	if len(young) > 0 {
@@ -399,7 +447,7 @@ func (c *Capacity) Gaps() []string {
 
 	if len(c.Silent) > 0 {
 		nodes := slices.Sorted(maps.Keys(c.Silent))
-		gaps = append(gaps, fmt.Sprintf("No data from %s whose agents are outdated or not responding: %s.", units.Counted(len(nodes), "node"), someOf(nodes)))
+		gaps = append(gaps, fmt.Sprintf("No data from %s with an agent that is outdated or not responding: %s.", units.Counted(len(nodes), "node"), someOf(nodes)))
 	}
 
 	if c.Omitted > 0 {

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands"
-	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/advise"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/capacity"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/explain"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/get"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/status"
@@ -42,6 +42,7 @@ func TestCompatCommands(t *testing.T) {
 var compatJSONRuns = map[string][]string{
 	"adopt":                  {""},
 	"advise":                 {""},
+	"capacity":               {""},
 	"chaos":                  {},
 	"chaos abort":            {"done"},
 	"chaos compare":          {"done done"},
@@ -88,7 +89,7 @@ func TestCompatJSONOutput(t *testing.T) {
 	// The runs show which document a command prints, and the types show all its fields.
 	// Package deploy checks the fields of the custom resources.
 	facts := slices.Concat(
-		contract.TypeShape[advise.Result](t, "advise, all fields:"),
+		contract.TypeShape[capacity.Advice](t, "advise, all fields:"),
 		contract.TypeShape[report.Report](t, "chaos report, all fields:"),
 		contract.TypeShape[report.Drill](t, "chaos workflow report, all fields:"),
 		contract.TypeShape[status.Health](t, "doctor, all fields:"),

@@ -51,7 +51,7 @@ func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
 		"adopt":     "--apply",
 		"explain":   "../../../../deploy/examples/payday-drill.yaml",
 		"install":   "--registry registry.example.com/mooring --dry-run",
-		"instances": "", "advise": "", "doctor": "n1", "resize": "../../../../deploy/examples/instanceresize.yaml",
+		"instances": "", "advise": "", "capacity": "", "doctor": "n1", "resize": "../../../../deploy/examples/instanceresize.yaml",
 		"top": "--interval 2ms", "sessions": "", "incidents": "", "diagnose": "", "inspect": "", "query-plan": "orders-0 0123456789abcdef",
 		"records":        "",
 		"resize approve": "grow orders-0", "resize suspend": "grow", "resize resume": "grow", "resize abort": "grow",

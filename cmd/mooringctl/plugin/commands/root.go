@@ -10,7 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/adopt"
-	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/advise"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/capacity"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/chaos"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/diagnose"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/explain"
@@ -78,7 +78,8 @@ func New(c *plugin.Client, version string) *cobra.Command {
 		adopt.NewCommand(c),
 		chaos.NewCommand(c),
 		resize.NewCommand(c),
-		advise.NewCommand(c),
+		capacity.NewCommand(c),
+		capacity.NewAdviseCommand(c),
 		status.NewDoctorCommand(c),
 		inspect.NewCommand(c),
 		install.NewCommand(c, version),

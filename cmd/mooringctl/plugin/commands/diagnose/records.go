@@ -82,7 +82,7 @@ func NewRecordsCommand(c *plugin.Client) *cobra.Command {
 
 // apply rejects a bad search here, so that no SQL reaches the API server by mistake.
 func (f *recordFlags) apply(r *request) error {
-	if f.search.TraceID != "" && !f.since.given {
+	if f.search.TraceID != "" && !f.since.Given {
 		f.since.Duration = 14 * day
 	}
 	if err := f.window.apply(r); err != nil {

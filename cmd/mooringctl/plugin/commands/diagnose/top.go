@@ -71,7 +71,7 @@ func (t *top) run(ctx context.Context, r *request) error {
 		return plugin.Invalidf("invalid --sort %q: use one of %s", t.sort, strings.Join(screen.Sorts(), ", "))
 	case t.digests < 0:
 		return plugin.Invalidf("--digests %d must not be negative", t.digests)
-	case t.window.at != "" || t.window.since.given:
+	case t.window.at != "" || t.window.since.Given:
 		return t.stored(ctx)
 	}
 	if err := t.sample(ctx); err != nil {

@@ -1,15 +1,13 @@
 package diagnose
 
 import (
-	"errors"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
 )
 
 const (
@@ -20,7 +18,7 @@ const (
 // window has the flags that select a period of the history.
 type window struct {
 	at    string
-	since length
+	since specflags.Duration
 }
 
 func (w *window) addFlags(cmd *cobra.Command, since time.Duration) {
@@ -39,36 +37,12 @@ func (w *window) apply(r *request) (err error) {
 	return err
 }
 
-// length is a duration flag that also accepts whole days.
-type length struct {
-	time.Duration
-	given bool
-}
-
-func (*length) Type() string { return "duration" }
-
-func (l *length) Set(text string) (err error) {
-	l.given = true
-	number, inDays := strings.CutSuffix(text, "d")
-	if days, err := strconv.ParseUint(number, 10, 16); inDays && err == nil {
-		l.Duration = time.Duration(days) * day
-		return nil
-	}
-
-	l.Duration, err = time.ParseDuration(text)
-	if err != nil {
-		return errors.New("use a duration such as 15m, 8h or 7d")
-	}
-
-	return nil
-}
-
 // parseAt returns nil for an empty text. A time of day means its latest occurrence.
 func parseAt(text string, now time.Time) (*metav1.Time, error) {
 	if text == "" {
 		return nil, nil
 	}
-	if age := new(length); age.Set(text) == nil {
+	if age := new(specflags.Duration); age.Set(text) == nil {
 		return &metav1.Time{Time: now.Add(-age.Abs())}, nil
 	}
 	for _, layout := range []string{"15:04", time.TimeOnly, "2006-01-02 15:04", time.DateTime, time.RFC3339} {

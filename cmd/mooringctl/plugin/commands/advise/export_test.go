@@ -1,3 +1,0 @@
-package advise
-
-type Size = size

@@ -1,0 +1,139 @@
+// Package capacity implements the capacity command, and the advise command, which shows a part of its result.
+package capacity
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+const help = `capacity shows CPU, memory and storage as requested, as limited and as used at the peak. It says what fills
+first and when, which limits are too large or too small, and which databases are busy at the same or at different
+hours. It changes nothing.
+
+In a namespace, it shows the instances and volumes of that namespace. -A and --pool cover all namespaces, and add
+pools, nodes and NUMA nodes. Each table has the first 10 entries, or all of them with -o wide.
+
+The command requires the ClusterRole mooring-diagnose in the namespace. For -A and --pool, it requires that role in
+Mooring's own namespace.`
+
+// horizon is how far ahead the forecasts look.
+const horizon = 365 * 24 * time.Hour
+
+type options struct {
+	pool       string
+	failWithin specflags.Duration
+}
+
+// NewCommand returns the capacity command.
+func NewCommand(c *plugin.Client) *cobra.Command {
+	var o options
+
+	cmd := &cobra.Command{
+		Use:   "capacity",
+		Short: "Show what runs out, and when",
+		Long:  help,
+		Example: "  " + c.Name + " capacity -n shop\n" +
+			"  " + c.Name + " capacity --pool databases -o wide\n" +
+			"  " + c.Name + " capacity -A --fail-within 30d",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return o.run(cmd.Context(), c)
+		},
+	}
+
+	cmd.Flags().StringVar(&o.pool, "pool", "", "only the nodes of this NodePool, with the databases of all namespaces")
+	cmd.Flags().Var(&o.failWithin, "fail-within", "exit with status 1 if something can fill within this time, such as 30d, or has no forecast")
+
+	return cmd
+}
+
+func (o options) run(ctx context.Context, c *plugin.Client) error {
+	if o.failWithin.Given && (o.failWithin.Duration <= 0 || o.failWithin.Duration > horizon) {
+		return plugin.Invalidf("invalid --fail-within: use a positive duration of at most 365d")
+	}
+
+	s, err := c.Open()
+	if err != nil {
+		return err
+	}
+
+	// A namespace that the user names still applies to a pool.
+	allNamespaces := c.AllNamespaces || o.pool != "" && c.Namespace == ""
+
+	result, err := fetch(ctx, c, s, o.pool, allNamespaces)
+	if err != nil {
+		return queryError(c, err)
+	}
+
+	err = c.Print(result, func() error { return printCapacity(c, result) })
+	if err != nil || !o.failWithin.Given {
+		return err
+	}
+
+	return checkLasts(result, o.failWithin.Duration)
+}
+
+func fetch(ctx context.Context, c *plugin.Client, s *plugin.Session, pool string, allNamespaces bool) (*query.Capacity, error) {
+	namespace := s.Namespace
+	if allNamespaces {
+		c.FindSystemNamespace(ctx, s)
+		namespace = c.SystemNamespace
+	}
+
+	spec := v1alpha1.DiagnosticQuerySpec{
+		Type:          v1alpha1.QueryCapacity,
+		Pool:          pool,
+		AllNamespaces: allNamespaces,
+	}
+
+	ctx, cancel := c.WithTimeout(ctx)
+	defer cancel()
+
+	result := &query.Capacity{}
+	err := query.Do(ctx, s, namespace, spec, result)
+
+	return result, err
+}
+
+func queryError(c *plugin.Client, err error) error {
+	return c.APIError("read the capacity", fmt.Errorf("%w%s", err, c.NamespaceHint()))
+}
+
+// checkLasts fails unless the result shows that everything lasts for a period.
+func checkLasts(result *query.Capacity, period time.Duration) error {
+	var early []query.Exhaustion
+
+	for _, e := range result.Filling() {
+		outlook := e.Usage.Outlook
+		if outlook.State == query.OutlookFull || outlook.Earliest.Before(result.Time.Add(period)) {
+			early = append(early, e)
+		}
+	}
+
+	unknown := result.Unknown()
+
+	switch {
+	case len(early) > 0:
+		first := early[0]
+
+		return plugin.Failf("%s can fill within the period; the first is the %s of %s %s: %s",
+			units.Counted(len(early), "resource"), first.Resource, first.Kind, first.Name, first.Usage.Outlook)
+	case len(result.Unmeasured) > 0 || len(result.Silent) > 0:
+		return plugin.Failf("some pods or nodes have no data: run `kubectl mooring status` to check them")
+	case unknown > 0:
+		return plugin.Failf("no forecast for %s yet", units.Counted(unknown, "resource"))
+	case len(result.Instances) == 0:
+		return plugin.Failf("no database was found: check the namespace")
+	}
+
+	return nil
+}
