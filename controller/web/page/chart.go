@@ -180,6 +180,7 @@ func (c chart) timeAxis() (all g.Group) {
 	var step time.Duration
 	for _, step = range []time.Duration{
 		10 * s, 30 * s, m, 2 * m, 5 * m, 15 * m, 30 * m, hour, 2 * hour, 6 * hour, 12 * hour, day, 2 * day, 4 * day,
+		7 * day, 14 * day, 28 * day, 56 * day, 112 * day, 224 * day,
 	} {
 		if v.length() <= step*ticks {
 			break

@@ -12,6 +12,7 @@ func (p databasePage) databaseLinks() g.Node {
 	}
 	return g.Group{
 		button(inspectionAddress(p.namespace, p.Name, ""), "Inspection"),
+		button(capacityAddress(p.namespace, ""), "Capacity"),
 
 		p.exportLink("Export"),
 	}

@@ -30,6 +30,7 @@ func routes() []route {
 		{pattern: "/instances/{namespace}/{pod}/statements/{digest}", page: Source.instancePage},
 
 		{pattern: "/inspection", page: Source.inspectionPage, menu: "Inspection"},
+		{pattern: "/capacity", page: Source.capacityPage, menu: "Capacity"},
 		{pattern: "/records", page: Source.recordsPage, menu: "Records"},
 
 		{pattern: "/nodes", page: Source.nodesPage, menu: "Nodes", needs: SeesNodes},
