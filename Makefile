@@ -462,6 +462,10 @@ bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	$(BUILD) ./cmd/test/bench/scale
 	bin/scale $(SCALEFLAGS)
 
+bench-forecast: ## dates of exhaustion on recorded load (TRACES is a folder of CSV files with a time and a value)
+	$(BUILD) ./cmd/test/bench/forecast
+	bin/forecast $(TRACES)
+
 bench-isolation: vm programs-isolation ## PostgreSQL with noisy neighbors (ISOLATIONFLAGS="-only reads -phase 15s" is quick)
 	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkHundredPods$$' -benchtime 300x ./agent/resources/isolation
 	go test -tags $(TAGS),kernel -run '^$$' -bench '^BenchmarkSampler$$' -benchtime 5x ./bpf/runqueue

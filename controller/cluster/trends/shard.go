@@ -12,8 +12,8 @@ import (
 const (
 	// RetentionDays covers a year, and the month that it is compared with.
 	RetentionDays = 400
-	// MinDays is what a forecast needs, so that it has seen each day of the week.
-	MinDays = 7
+	// minDays is what a forecast needs, so that it has seen each day of the week.
+	minDays = 7
 	// minRatePeriod keeps the rise within one week from deciding the rate.
 	minRatePeriod = 12 * day
 	// minIdleDays is how long a shard is kept without new rows. One with more rows than that is kept for as many days.
@@ -138,12 +138,18 @@ func (s Series) analyze(unit float64) Series {
 
 	points := s.Points()
 	s.days = len(points)
-
-	if s.days >= MinDays {
-		s.growth = forecast.Fit(points, minRatePeriod)
-	}
+	s.growth = GrowthOf(points)
 
 	return s
+}
+
+// GrowthOf returns the growth of daily peaks.
+func GrowthOf(days []forecast.Point) forecast.Growth {
+	if len(days) < minDays {
+		return forecast.Growth{}
+	}
+
+	return forecast.Fit(days, minRatePeriod)
 }
 
 // Shard has the daily peaks of a shard. Each is the highest of its members, so a failover does not change it.

@@ -27,6 +27,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/queries/inspect"
 	"github.com/mooring-dev/mooring/controller/queries/responder"
 	"github.com/mooring-dev/mooring/controller/resources/autoscale"
+	"github.com/mooring-dev/mooring/controller/resources/capacity"
 	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
 	"github.com/mooring-dev/mooring/controller/resources/resize"
@@ -138,6 +139,15 @@ func New(d Dependencies) *Reconcilers {
 	}
 	r.Queries[v1alpha1.QueryFit] = answers.AnswerFit
 	r.Queries[v1alpha1.QueryLoss] = answers.AnswerLoss
+
+	overview := capacity.Service{
+		Clusters:  r.Clusters,
+		Inventory: r.Inventory,
+		Agents:    d.Agents,
+		Trends:    r.Trends,
+		Now:       d.Now,
+	}
+	r.Queries[v1alpha1.QueryCapacity] = overview.Answer
 
 	orphans := experiment.NewOrphanCollector(d.Kube, d.Agents, d.Log)
 	r.Syncer = policy.NewSyncer(d.Kube, d.Agents, r.Inventory, orphans, r.Term, d.Log, d.Now)

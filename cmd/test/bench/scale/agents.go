@@ -193,6 +193,7 @@ func (n *node) status() (*agentpb.StatusReply, <-chan struct{}) {
 	r := &agentpb.StatusReply{
 		ProtocolVersion: 2, NodeName: n.name, Version: "pretended", Time: timestamppb.Now(), Epoch: n.epoch, PolicyDigest: n.digest,
 		Capabilities: n.capabilities, Instances: n.instances, LimitsWriter: "kubelet", Pool: n.pool(),
+		Nodes: numaNodes,
 	}
 	for _, f := range n.faults {
 		r.Faults = append(r.Faults, proto.Clone(f).(*agentpb.Fault))

@@ -34,6 +34,7 @@ func withMeasurements(in *agentpb.Instance) *agentpb.Instance {
 		Directory: "data", SizeBytes: 1 << 40, AvailableBytes: rand.Int64N(1 << 40),
 		Observed: durationpb.New(6 * time.Hour), FullIn: durationpb.New(rand.N(8000 * time.Hour)),
 	}}
+	addUsage(in)
 	return in
 }
 

@@ -78,6 +78,9 @@ func (m *measurement) run(ctx context.Context) error {
 	if err := m.inspect(ctx, first); err != nil {
 		return err
 	}
+	if err := m.capacity(ctx); err != nil {
+		return err
+	}
 	if err := m.fleetPage(ctx); err != nil || m.queriesOnly {
 		return err
 	}
