@@ -40,7 +40,7 @@ func (s *requestSlots) of(request any) *semaphore.Weighted {
 	switch r := request.(type) {
 	case *agentpb.ApplyRequest, *agentpb.StatusRequest, *agentpb.ReachRequest, *agentpb.SetComparisonsRequest:
 		return nil // leases, emergency stops and failure detection must not wait for users
-	case *agentpb.InspectRequest, *agentpb.QueryPlanRequest:
+	case *agentpb.InspectRequest, *agentpb.IndexWorkloadRequest, *agentpb.QueryPlanRequest:
 		return nil // they wait for work that has its own limits, and copy its result
 	case *agentpb.HistoryRequest:
 		if !r.GetWorkload() {

@@ -14,4 +14,5 @@ func (c *Controller) registerAudit() {
 		Versions: func(kind schema.GroupKind) (*meta.RESTMapping, error) { return c.r.Kube.RESTMapper().RESTMapping(kind) },
 	}
 	c.r.Queries[v1alpha1.QueryAudit] = auditor.Answer
+	c.registerIndexPlans(auditor)
 }

@@ -3,14 +3,12 @@ package inspection
 import (
 	"cmp"
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/mooring-dev/mooring/agent/advisor/rules"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
@@ -61,39 +59,6 @@ func (r *record) takeSettings(facts *catalog.Facts, now time.Time) (lines []stri
 	r.Settings = values
 	r.log(agentpb.GroupSettings, now, lines)
 	return lines
-}
-
-// takeIndexes returns the time since which each index is known to be unused.
-func (r *record) takeIndexes(facts *catalog.Facts, now time.Time) map[string]time.Time {
-	if _, unread := facts.Gaps[catalog.IndexUse]; unread {
-		r.Indexes = nil
-		return nil
-	}
-	idle, next := map[string]time.Time{}, map[uint64]indexUse{}
-	for _, t := range facts.Tables {
-		for i := range t.Indexes {
-			x := &t.Indexes[i]
-			if !rules.Droppable(x) {
-				continue
-			}
-			name, h := rules.IndexName(t, x), fnv.New64()
-			h.Write([]byte(name))
-			counted := cmp.Or(x.CountedSince, facts.CountedSince)
-			use, known := r.Indexes[h.Sum64()]
-			if !known || use.Scans != x.Scans {
-				use = indexUse{x.Scans, now.Unix()}
-			}
-			// A counter may have been reset. At first, its age is all that is known.
-			if since := counted.Unix(); !counted.IsZero() && (since > use.Since || r.Result == nil && x.Scans == 0) {
-				use.Since = since
-			}
-			next[h.Sum64()], idle[name] = use, time.Unix(use.Since, 0)
-		}
-	}
-	if _, incomplete := facts.Gaps[catalog.Tables]; !incomplete || len(next) > 0 {
-		r.Indexes = next
-	}
-	return idle
 }
 
 // takeResult logs how a result differs from the previous one, and replaces that. One that a user has requested lists the

@@ -310,8 +310,10 @@ func (x *instance) inspect(ctx context.Context, in *state.InstanceStatus) {
 		s := &input.Workload.Statements[i]
 		s.Plan = x.cfg.Plan(x.id, s.Digest)
 	}
+	input.Indexes = x.surveyIndexes(reading, &in.Instance, input)
 	result := &agentpb.InspectReply{
-		Time: timestamppb.New(input.Now), Version: facts.Version, Checks: rules.Judge(input), Settings: sharedSettings(in, facts),
+		Indexes: input.Indexes,
+		Time:    timestamppb.New(input.Now), Version: facts.Version, Checks: rules.Judge(input), Settings: sharedSettings(in, facts),
 	}
 
 	x.locked(func() {
@@ -337,6 +339,7 @@ func (x *instance) inputOf(in *state.InstanceStatus, facts *catalog.Facts, own s
 		input.ExpectedNetworks = append(input.ExpectedNetworks, network.Masked())
 	}
 	x.takeBrief(facts, now)
+	rules.MarkIndexes(input)
 	input.Idle = x.takeIndexes(facts, now)
 	input.EarlierSequences = x.takeSequences(facts, now)
 	input.Access = x.logins.access(rules.Listed(input), now)

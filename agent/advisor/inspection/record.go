@@ -42,12 +42,6 @@ type record struct {
 	Access *rules.Access `json:"access,omitempty"`
 }
 
-// indexUse is a count of scans, with the Unix time since which it has not changed.
-type indexUse struct {
-	Scans int64 `json:"n,omitempty"`
-	Since int64 `json:"t"`
-}
-
 func (x *instance) path() string {
 	sum := sha256.Sum256([]byte(x.id))
 	return filepath.Join(x.cfg.StateDir, Dir, fmt.Sprintf("%x.json", sum[:12]))

@@ -342,6 +342,7 @@ func (s *server) likeMySQL() []violation {
 		{check: "stale-statistics", object: "shop.t", sql: manual + "; " + rows, action: s.flushStatistics},
 		{
 			check: "unused-indexes", object: "shop.t.ca", setting: soon, innocent: []string{"shop.t.uniq"},
+			sql:    "SELECT count(*) FROM shop.t FORCE INDEX (uniq) WHERE c > 0",
 			action: func(*testing.T) { time.Sleep(2 * time.Second) },
 		},
 		{check: "table-size", object: "shop.t", setting: limits(1<<40, 10000, 10), fix: "DELETE FROM shop.t WHERE id > 5000; ANALYZE TABLE shop.t"},

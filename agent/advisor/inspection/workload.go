@@ -34,6 +34,8 @@ type workload struct {
 	// calls and hidden decay over the period.
 	calls, hidden   float64
 	timed, textless bool
+	// unlisted is the latest sample with calls outside the listed digests.
+	unlisted time.Time
 }
 
 type counters struct {
@@ -79,6 +81,9 @@ func (w *workload) sample(in *state.InstanceStatus, p *agentpb.InspectionPolicy,
 			w.hidden += float64(calls)
 		}
 
+		if calls > 0 && (d.ID == state.DigestOther || d.ID == state.DigestTLS || d.ID == state.DigestUnsampled) {
+			w.unlisted = now
+		}
 		if calls == 0 || !agentpb.IsStatement(d.ID) {
 			continue
 		}
@@ -143,6 +148,7 @@ func (w *workload) recent(p *agentpb.InspectionPolicy, now time.Time) *rules.Wor
 	if start := now.Add(-p.GetLookback().AsDuration()); start.After(out.Since) {
 		out.Since = start
 	}
+	out.Partial = !w.unlisted.Before(out.Since)
 	for _, s := range w.statements {
 		out.Statements = append(out.Statements, s.Statement)
 	}

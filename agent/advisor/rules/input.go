@@ -35,6 +35,8 @@ type Input struct {
 	EarlierSequences map[string]SequenceReading
 	// Idle has the time since which an index is known to be unused, by its IndexName.
 	Idle map[string]time.Time
+	// Indexes is the result of SurveyIndexes, with definitions. If it is nil, the rules survey them without.
+	Indexes *agentpb.IndexSurvey
 }
 
 // Access is what the agent has seen of the logins.
@@ -75,6 +77,8 @@ type Workload struct {
 	// Unread is nil if all statements were measured. Textless is true if the policy hides their texts.
 	Unread   *catalog.Gap
 	Textless bool
+	// Partial is true if some statements were outside the top list, or had no digest.
+	Partial bool
 }
 
 // Statement is a digest that has had calls.

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/sql/indexddl"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 )
 
@@ -19,17 +19,7 @@ func (in *Input) identifier(parts ...string) string {
 }
 
 // jsString also suits redis-cli.
-func jsString(text string) string {
-	var b strings.Builder
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(text) // strings always encode
-	return strings.TrimSpace(b.String())
-}
-
-func collection(schema, name string) string {
-	return fmt.Sprintf("db.getSiblingDB(%s).getCollection(%s)", jsString(schema), jsString(name))
-}
+func jsString(text string) string { return indexddl.JSON(text) }
 
 // account returns an account's name in SQL.
 func (in *Input) account(a catalog.Account) string {

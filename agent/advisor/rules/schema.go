@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/sql/indexddl"
 )
 
 const noLimits = "the policy sets no spec.inspection.limits"
@@ -30,18 +31,6 @@ func inDatabase(statement, database string) string {
 	return fmt.Sprintf("%s -- in database %q", statement, database)
 }
 
-func (in *Input) dropIndex(t *catalog.Table, x *catalog.Index) string {
-	switch {
-	case in.Engine == state.MongoDB:
-		return fmt.Sprintf("%s.dropIndex(%s)", collection(t.Schema, t.Table), jsString(x.Name))
-	case in.Engine != state.PostgreSQL:
-		return fmt.Sprintf("ALTER TABLE %s DROP INDEX %s;", in.identifier(t.Schema, t.Table), in.identifier(x.Name))
-	case t.Partitioned:
-		return inDatabase("DROP INDEX "+in.identifier(t.Schema, x.Name)+";", t.Database)
-	}
-	return inDatabase("DROP INDEX CONCURRENTLY "+in.identifier(t.Schema, x.Name)+";", t.Database)
-}
-
 func primaryKeys(in *Input, r *result) {
 	r.describe("add a primary key on the columns that identify a row; without one, replication scans or rejects its changes",
 		"checked %s", units.Counted(len(in.Tables), "table"))
@@ -51,37 +40,6 @@ func primaryKeys(in *Input, r *result) {
 			r.add(tableName(t), inDatabase(remedy, t.Database), "has no primary key")
 		}
 	}
-}
-
-// replaces reports whether b does all that a does. Of two equal indexes, only one replaces the other.
-func replaces(b, a *catalog.Index) bool {
-	if a.Fixed || b.Invalid || a.Variant != b.Variant || len(a.Parts) > len(b.Parts) || !slices.Equal(a.Parts, b.Parts[:len(a.Parts)]) {
-		return false
-	}
-	if len(a.Parts) < len(b.Parts) {
-		return a.Ordered && !a.Unique
-	}
-	if a.Unique != b.Unique {
-		return b.Unique
-	}
-	return b.Fixed || a.Invalid || b.Name < a.Name
-}
-
-func duplicateIndexes(in *Input, r *result) {
-	total := 0
-	for _, t := range in.Tables {
-		total += len(t.Indexes)
-		for i := range t.Indexes {
-			a := &t.Indexes[i]
-			j := slices.IndexFunc(t.Indexes, func(b catalog.Index) bool { return b.Name != a.Name && replaces(&b, a) })
-			if j >= 0 && len(a.Parts) == len(t.Indexes[j].Parts) {
-				r.add(IndexName(t, a), in.dropIndex(t, a), "has the same keys as %s", t.Indexes[j].Name)
-			} else if j >= 0 {
-				r.add(IndexName(t, a), in.dropIndex(t, a), "has only the first keys of %s", t.Indexes[j].Name)
-			}
-		}
-	}
-	r.describe("check that no hint names it, then drop it; every write maintains it", "checked %s", units.Counted(total, "index"))
 }
 
 func staleStatistics(in *Input, r *result) {
@@ -170,7 +128,7 @@ func forbid(feature catalog.Feature, noun string) func(*Input, *result) {
 func (in *Input) drop(o catalog.Object) string {
 	switch onPostgres := in.Engine == state.PostgreSQL; {
 	case in.Engine == state.MongoDB:
-		return collection(o.Schema, o.Name) + ".drop()"
+		return indexddl.Collection(o.Schema, o.Name) + ".drop()"
 	case o.Feature == catalog.ForeignKeys:
 		return fmt.Sprintf("ALTER TABLE %s DROP %s %s;", in.identifier(o.Schema, o.Table), o.Kind, in.identifier(o.Name))
 	case o.Feature == catalog.Triggers && onPostgres:

@@ -126,28 +126,3 @@ func unusedEntries(in *Input, r *result, entries []entry) {
 }
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
-
-// Droppable reports whether an index exists only to be read.
-func Droppable(x *catalog.Index) bool {
-	return !x.Unique && !x.Fixed && !x.Needed && x.Scans != catalog.Unknown
-}
-
-func unusedIndexes(in *Input, r *result) {
-	r.EveryMember = true
-	after, total := in.Policy.GetUnusedAfter().AsDuration(), 0
-	for _, t := range in.Tables {
-		for i := range t.Indexes {
-			x := &t.Indexes[i]
-			if !Droppable(x) {
-				continue
-			}
-			total++
-			since, known := in.Idle[IndexName(t, x)]
-			if r.needs(catalog.IndexUse) && known && (x.Scans == 0 || in.Now.Sub(since) >= after) {
-				r.addUnused(IndexName(t, x), in.dropIndex(t, x), "no scan", since)
-			}
-		}
-	}
-	r.describe("check that no rare job or hint needs it, then drop it", "checked %s for a scan within %s",
-		units.Counted(total, "secondary index"), period(after))
-}

@@ -87,6 +87,10 @@ type Index struct {
 	// Scans counts its uses. CountedSince replaces that of the Facts if it is not zero.
 	Scans        int64
 	CountedSince time.Time
+	// Bytes is the estimate of PostgreSQL for its size.
+	Bytes int64
+	// Uncounted is true if nothing shows that the server counts its uses.
+	Uncounted bool
 }
 
 // Key is a part of an index.

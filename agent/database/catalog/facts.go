@@ -29,6 +29,8 @@ type Facts struct {
 	Objects   []Object
 	// CountedSince is the start of the counters in Index.Scans, or zero if that is unknown.
 	CountedSince time.Time
+	// CountsRows is true if those counters miss a lookup that finds no row, and can have been off for a while.
+	CountsRows bool
 	// Archiver is nil if the server does not archive its log.
 	Archiver *Archiver
 	Risks    Risks

@@ -197,14 +197,14 @@ var grants = map[state.Engine]map[Part]string{
 	},
 	state.MySQL: {
 		Accounts: "create the view mooring.accounts", Tables: "grant REFERENCES on *.*", Modified: "grant PROCESS",
-		IndexUse:   "grant SELECT on performance_schema.table_io_waits_summary_by_index_usage",
+		IndexUse:   "grant SELECT on the tables of performance_schema for index use and setup",
 		Routines:   "create the function mooring.routines",
 		Privileges: "create or replace the view mooring.accounts",
 		Prepared:   "grant PROCESS",
 	},
 	state.MariaDB: {
 		Accounts: "create the view mooring.accounts", Tables: "grant REFERENCES on *.*", Modified: "grant PROCESS",
-		IndexUse:   "grant SELECT on performance_schema.table_io_waits_summary_by_index_usage",
+		IndexUse:   "create the function mooring.index_reads, or grant SELECT on the tables of performance_schema",
 		Routines:   "create the function mooring.routines",
 		Privileges: "create or replace the view mooring.accounts",
 		Prepared:   "grant PROCESS",

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
@@ -22,7 +21,6 @@ LEFT(HOST, CHAR_LENGTH(HOST) - CHAR_LENGTH(SUBSTRING_INDEX(HOST, ':', -1))), '')
 WHERE ID <> CONNECTION_ID() AND HOST <> '' AND COMMAND NOT IN ('Daemon', 'Connect') AND USER NOT LIKE '%% user' LIMIT %d`
 	mysqlAccountsQuery = `/* mooring */ SELECT name, host, can_login, no_password, superuser, roles FROM mooring.accounts LIMIT %d`
 	mysqlRoutinesQuery = `/* mooring */ SELECT mooring.routines()`
-	mysqlUptimeQuery   = `/* mooring */ SHOW GLOBAL STATUS LIKE 'Uptime'`
 	mysqlSchemasQuery  = `/* mooring */ SELECT SCHEMA_NAME FROM information_schema.SCHEMATA WHERE LOWER(SCHEMA_NAME) NOT IN
 ('mysql', 'sys', 'information_schema', 'performance_schema', 'metrics_schema', 'mooring', 'mysql_innodb_cluster_metadata',
 'sys_operator', '_vt') AND SCHEMA_NAME NOT LIKE '#%%' ORDER BY 1 LIMIT %d`
@@ -42,10 +40,6 @@ FROM information_schema.STATISTICS` + mysqlPage + ` ORDER BY TABLE_NAME, INDEX_N
 	mysqlPageReferences = `SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME,
 REFERENCED_TABLE_SCHEMA, REFERENCED_TABLE_NAME, REFERENCED_COLUMN_NAME FROM information_schema.KEY_COLUMN_USAGE` + mysqlPage + `
 AND REFERENCED_TABLE_NAME IS NOT NULL AND ORDINAL_POSITION = 1`
-	mysqlPageScans = `SELECT OBJECT_NAME, INDEX_NAME, COUNT_STAR FROM performance_schema.table_io_waits_summary_by_index_usage
-WHERE OBJECT_TYPE = 'TABLE' AND OBJECT_SCHEMA = ? AND OBJECT_NAME IN (%s) AND COUNT_STAR > 0`
-	mariadbPageScans = `SELECT TABLE_NAME, INDEX_NAME, ROWS_READ FROM information_schema.INDEX_STATISTICS` + mysqlPage
-	tidbPageScans    = `SELECT TABLE_NAME, INDEX_NAME, QUERY_TOTAL FROM information_schema.TIDB_INDEX_USAGE` + mysqlPage
 )
 
 // mysqlModifiedQueries return SCHEMA/TABLE and the changed rows.
@@ -201,8 +195,8 @@ func mysqlModified(s *survey) error {
 // mysqlTables reads the tables in pages, so that no request holds the server's dictionary for long.
 type mysqlTables struct {
 	*survey
-	// scans is the query for the use of indexes, or "".
-	scans string
+	// scans reads the use of the page's indexes. It is nil if the server does not count that.
+	scans func() ([]scansRow, error)
 	// memory is what further tables may add to the server's caches. pageSize is the number of tables in the next page.
 	memory   int64
 	pageSize int
@@ -212,30 +206,6 @@ type mysqlTables struct {
 	schema string
 	names  []string
 	byName map[string]*Table
-}
-
-func (t *mysqlTables) chooseScans(s *survey) error {
-	on := func(name string) bool { return s.Settings[name].Value == "ON" }
-	switch {
-	case s.Engine == state.TiDB && !AtLeast(s.Version, 8):
-		return cutBy("TiDB counts the use of indexes only from version 8", "upgrade TiDB, or exempt the check")
-	case s.Engine == state.TiDB:
-		t.scans = tidbPageScans
-	case on("performance_schema"):
-		t.scans = mysqlPageScans
-	case on("userstat"): // it may have been off since the start
-		t.scans = mariadbPageScans
-		return nil
-	case s.Engine == state.MariaDB:
-		return cutBy("the server does not count the use of indexes", "set userstat or performance_schema to ON")
-	default:
-		return cutBy("the server does not count the use of indexes", "set performance_schema to ON")
-	}
-	row, err := reply.QueryRow[variable](s, mysqlUptimeQuery)
-	if err == nil {
-		s.CountedSince = time.Now().Add(-time.Duration(max(0, countOf(row.Value))) * time.Second)
-	}
-	return err
 }
 
 func (t *mysqlTables) readSchemas(s *survey) error {
@@ -332,7 +302,7 @@ func (t *mysqlTables) readPage() error {
 			err = add()
 		}
 	}
-	if t.scans != "" {
+	if t.scans != nil {
 		t.read(IndexUse, t.addScans)
 	}
 	for _, name := range t.names {
@@ -380,6 +350,7 @@ func (t *mysqlTables) addIndexes() error {
 		}
 		x := table.index(name)
 		x.Parts = append(x.Parts, column+"\x00"+row.Form)
+		x.Keys = append(x.Keys, Key{Column: column})
 		if column == "" || column == "NULL" { // its expression can contain literals, so it is not read
 			x.Variant = name
 		}
@@ -408,24 +379,6 @@ func (t *mysqlTables) addReferences() error {
 		to := Name{row.ToSchema, row.ToTable}
 		if !slices.Contains(t.referenced[to], row.ToColumn) {
 			t.referenced[to] = append(t.referenced[to], row.ToColumn)
-		}
-	}
-	return err
-}
-
-func (t *mysqlTables) addScans(*survey) error {
-	type scansRow struct {
-		Table string
-		Index string
-		Scans string
-	}
-	rows, err := queryPage[scansRow](t, t.scans)
-	if err != nil {
-		t.scans = "" // one denial is enough
-	}
-	for _, row := range rows {
-		if x := t.byName[row.Table].index(row.Index); x != nil {
-			x.Scans = countOf(row.Scans)
 		}
 	}
 	return err

@@ -97,13 +97,16 @@ SELECT c.oid, json_build_object('Schema', c.nspname, 'Table', c.relname,
 			FROM pg_index i WHERE i.indrelid = c.oid), 0)) END,
 'Indexes', (SELECT json_agg((SELECT json_build_object('Name', x.relname, 'Primary', i.indisprimary, 'Unique', i.indisunique,
 	'Invalid', NOT i.indisvalid, 'Ordered', x.relam = 403,
-	'Fixed', x.relispartition OR i.indisreplident OR i.indisexclusion
-		OR EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.conindid = x.oid OFFSET 0),
+	'Fixed', x.relispartition OR i.indisreplident OR i.indisexclusion OR i.indisclustered
+		OR EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.conindid = x.oid OFFSET 0)
+		OR i.indisunique AND EXISTS (SELECT FROM pg_depend d WHERE d.refclassid = 'pg_class'::regclass AND d.refobjid = x.oid OFFSET 0),
 	'Needed', EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'f' AND i.indkey[0] = ANY (k.conkey) OFFSET 0),
 	'Parts', (SELECT json_agg(concat_ws(' ', i.indkey[k], i.indclass[k], i.indcollation[k], i.indoption[k]) ORDER BY k)
 		FROM generate_series(0, i.indnkeyatts - 1) k),
-	'Variant', concat_ws(' ', x.relam, (i.indkey::int2[])[i.indnkeyatts:],
+	'Variant', concat_ws(' ', x.relam, (i.indkey::int2[])[i.indnkeyatts:], i.indimmediate,
+		CASE WHEN i.indisunique THEN nullif(to_jsonb(i) ->> 'indnullsnotdistinct', 'false') END,
 		hashtextextended(regexp_replace(concat(i.indexprs, i.indpred), ':location -?\d+', '', 'g'), 0)),
+	'Bytes', current_setting('block_size')::bigint * greatest(1, x.relpages),
 	'Scans', CASE WHEN x.relkind = 'i' THEN pg_stat_get_numscans(x.oid) ELSE -1 END)
 	FROM pg_class x WHERE x.oid = i.indexrelid)) FROM pg_index i WHERE i.indrelid = c.oid))
 FROM (SELECT c.*, n.nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace

@@ -67,3 +67,12 @@ func (f *Fleet) SearchRecords(ctx context.Context, node string, r *agentpb.Searc
 	}
 	return c.SearchRecords(ctx, r)
 }
+
+// IndexWorkload requests the index advice for all statements of an instance. It returns the same errors as History.
+func (f *Fleet) IndexWorkload(ctx context.Context, node string, r *agentpb.IndexWorkloadRequest) (*agentpb.IndexWorkloadReply, error) {
+	c, err := f.client(node)
+	if err != nil {
+		return nil, err
+	}
+	return c.IndexWorkload(ctx, r)
+}

@@ -32,6 +32,8 @@ func isQuery(request any) bool {
 	switch r := request.(type) {
 	case *agentpb.DiagnoseRequest, *agentpb.SessionsRequest, *agentpb.SearchRecordsRequest, *agentpb.QueryPlanRequest, *agentpb.InspectRequest:
 		return true
+	case *agentpb.IndexWorkloadRequest:
+		return true
 	case *agentpb.HistoryRequest:
 		return r.GetWorkload()
 	}

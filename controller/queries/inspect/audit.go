@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/operators"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/sql/indexplan"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -40,6 +41,7 @@ type Agents interface {
 type Auditor struct {
 	Inspector *Inspector
 	Agents    Agents
+	Workloads Workloads
 	// Kube reads the operators' backups from the API server, at the versions that Versions knows.
 	Kube     *kube.Client
 	Versions Versions
@@ -72,7 +74,9 @@ func (a *Auditor) Answer(ctx context.Context, namespace string, spec v1alpha1.Di
 // Audit inspects the clusters of a namespace. An empty one selects all, and then no account, table or statement is named.
 func (a *Auditor) Audit(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*report.Inspection, error) {
 	name := cmp.Or(spec.Database, spec.Policy)
+	whole := map[databaseKey][]*cluster{}
 	out, clusters, err := a.Inspector.collect(ctx, namespace, "", func(c *cluster) bool {
+		whole[c.databaseKey()] = append(whole[c.databaseKey()], c)
 		return name == "" || c.database() == name || spec.Database == "" && c.policy.Name == name
 	})
 	if err != nil {
@@ -96,10 +100,10 @@ func (a *Auditor) Audit(ctx context.Context, namespace string, spec v1alpha1.Dia
 		}
 	}
 
-	byDatabase := map[[3]string][]int{}
+	byDatabase := map[databaseKey][]int{}
 	for i, c := range clusters {
 		if engine := c.policy.Spec.Engine; c.obstacle == "" && !state.Engine(engine).Gateway() {
-			key := [3]string{c.policy.Namespace, c.database(), string(engine)}
+			key := c.databaseKey()
 			byDatabase[key] = append(byDatabase[key], i)
 		}
 	}
@@ -121,8 +125,9 @@ func (a *Auditor) Audit(ctx context.Context, namespace string, spec v1alpha1.Dia
 		readings := make([][]reading, len(indexes))
 		kube.Parallelize(len(indexes), func(i int) { readings[i] = x.read(ctx, clusters[indexes[i]]) })
 		peers := slices.Concat(readings...)
+		drops := x.decideDrops(ctx, whole[clusters[indexes[0]].databaseKey()], peers)
 		for i, at := range indexes {
-			out.Clusters[at].Audit = x.judge(ctx, clusters[at], readings[i], peers)
+			out.Clusters[at].Audit = x.judge(ctx, clusters[at], readings[i], peers, drops)
 			if out.Summary {
 				summarize(out.Clusters[at].Audit)
 			}
@@ -200,9 +205,11 @@ func (x audit) fetch(ctx context.Context, c *cluster, r *reading) {
 }
 
 // judge combines the readings of a cluster. peers has those of its whole database.
-func (x audit) judge(ctx context.Context, c *cluster, readings, peers []reading) *report.Audit {
+func (x audit) judge(ctx context.Context, c *cluster, readings, peers []reading, drops *indexplan.Drops) *report.Audit {
 	out := &report.Audit{}
 	own, compared := mergeChecks(readings)
+	c.showDrops(own, drops, readings)
+	c.showDrops(compared, drops, readings)
 	if len(readings) > 0 {
 		compared = append(compared, c.conclude(memberSettings(peers)), c.conclude(memberVersions(peers)))
 	}

@@ -13,6 +13,7 @@ func (p databasePage) databaseLinks() g.Node {
 	return g.Group{
 		button(inspectionAddress(p.namespace, p.Name, ""), "Inspection"),
 		button(capacityAddress(p.namespace, ""), "Capacity"),
+		button(indexPlanAddress(p.namespace, p.Name), "Index plan"),
 
 		p.exportLink("Export"),
 	}
@@ -27,6 +28,7 @@ func (p *instancePage) instanceLinks() g.Node {
 	database := p.instance().Database
 	return g.Group{
 		g.If(p.digest != "" && database != "", button(p.ofDatabase(database).url(), "Compare all shards")),
+		g.If(database != "", button(indexPlanAddress(p.namespace, database), "Index plan")),
 
 		p.exportLink("Export"),
 	}

@@ -25,6 +25,7 @@ func routes() []route {
 		{pattern: "/", page: Source.fleetPage, menu: "Fleet"},
 		{pattern: "/databases/{namespace}/{database}", page: Source.databasePage},
 		{pattern: "/databases/{namespace}/{database}/statements/{digest}", page: Source.databasePage},
+		{pattern: "/databases/{namespace}/{database}/indexes", page: Source.indexPlanPage},
 
 		{pattern: "/instances/{namespace}/{pod}", page: Source.instancePage},
 		{pattern: "/instances/{namespace}/{pod}/statements/{digest}", page: Source.instancePage},

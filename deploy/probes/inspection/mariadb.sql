@@ -1,6 +1,6 @@
 -- Inspection (spec.probe.inspect) for MariaDB 10.5 and later. Run it as an administrator on the primary, after
 -- ../mysql.sql. The account can read no row and no password hash.
--- To find unused indexes, also set userstat or performance_schema to ON in the configuration.
+-- To find unused indexes, also set performance_schema or userstat to ON in the configuration.
 
 -- Inspections use a connection of their own, as plans do. Skip this if you have raised the limit further.
 ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 4;
@@ -8,6 +8,13 @@ ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 4;
 -- REFERENCES shows the definitions and sizes of tables, but no rows. PROCESS shows who is connected.
 GRANT REFERENCES, PROCESS ON *.* TO mooring@localhost;
 GRANT SELECT ON performance_schema.table_io_waits_summary_by_index_usage TO mooring@localhost;
+-- An index counts as unused only if these show that the server counts every use.
+GRANT SELECT ON performance_schema.setup_instruments TO mooring@localhost;
+GRANT SELECT ON performance_schema.setup_consumers TO mooring@localhost;
+GRANT SELECT ON performance_schema.setup_actors TO mooring@localhost;
+GRANT SELECT ON performance_schema.setup_objects TO mooring@localhost;
+-- For the sizes of indexes:
+GRANT SELECT ON mysql.innodb_index_stats TO mooring@localhost;
 
 -- The view says whether an account has a password, and does not show its hash.
 CREATE DATABASE IF NOT EXISTS mooring;
@@ -24,6 +31,13 @@ CREATE OR REPLACE SQL SECURITY DEFINER VIEW mooring.accounts AS SELECT
   EXISTS (SELECT 1 FROM mysql.db d WHERE d.User = g.User AND d.Host = g.Host) has_schema_grants
 FROM mysql.user u JOIN mysql.global_priv g ON g.Host = u.Host AND g.User = u.User;
 GRANT SELECT ON mooring.accounts TO mooring@localhost;
+
+-- With userstat, the server shows the use of an index only to accounts that can read its table.
+CREATE OR REPLACE FUNCTION mooring.index_reads(db varchar(64) CHARACTER SET utf8mb4, names longtext CHARACTER SET utf8mb4)
+RETURNS longtext CHARACTER SET utf8mb4 READS SQL DATA SQL SECURITY DEFINER RETURN (
+  SELECT JSON_ARRAYAGG(JSON_OBJECT('table', TABLE_NAME, 'index', INDEX_NAME, 'scans', ROWS_READ))
+  FROM information_schema.INDEX_STATISTICS WHERE TABLE_SCHEMA = db AND JSON_CONTAINS(names, JSON_QUOTE(TABLE_NAME)));
+GRANT EXECUTE ON FUNCTION mooring.index_reads TO mooring@localhost;
 
 -- Needed only if the policy forbids triggers or procedures. To list them itself, the account would need privileges that
 -- also create and call them.

@@ -7,6 +7,13 @@ ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 4;
 -- REFERENCES shows the definitions and sizes of tables, but no rows. PROCESS shows who is connected.
 GRANT REFERENCES, PROCESS ON *.* TO mooring@localhost;
 GRANT SELECT ON performance_schema.table_io_waits_summary_by_index_usage TO mooring@localhost;
+-- An index counts as unused only if these show that the server counts every use.
+GRANT SELECT ON performance_schema.setup_instruments TO mooring@localhost;
+GRANT SELECT ON performance_schema.setup_consumers TO mooring@localhost;
+GRANT SELECT ON performance_schema.setup_actors TO mooring@localhost;
+GRANT SELECT ON performance_schema.setup_objects TO mooring@localhost;
+-- For the sizes of indexes:
+GRANT SELECT ON mysql.innodb_index_stats TO mooring@localhost;
 
 -- The view says whether an account has a password, and does not show its hash. Roles exist from MySQL 8.0.
 CREATE DATABASE IF NOT EXISTS mooring;

@@ -75,6 +75,7 @@ var compatJSONRuns = map[string][]string{
 	"resize resume":          {"running"},
 	"resize suspend":         {"running"},
 	"incidents":              {""},
+	"index-plan":             {""},
 	"query-plan":             {"orders-0 0123456789abcdef"},
 	"records":                {""},
 	"sessions":               {""},

@@ -54,6 +54,7 @@ func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
 		"instances": "", "advise": "", "capacity": "", "doctor": "n1", "resize": "../../../../deploy/examples/instanceresize.yaml",
 		"top": "--interval 2ms", "sessions": "", "incidents": "", "diagnose": "", "inspect": "", "query-plan": "orders-0 0123456789abcdef",
 		"records":        "",
+		"index-plan":     "",
 		"resize approve": "grow orders-0", "resize suspend": "grow", "resize resume": "grow", "resize abort": "grow",
 		"chaos run": "../../../../deploy/examples/slow-replica.yaml --watch", "chaos list": "", "chaos abort": "slow", "chaos report": "lag", "chaos compare": "lag lag", "chaos halt": "--off",
 		"chaos import": "-f ../../importer/testdata/mesh-delay.yaml --policy orders", "chaos templates": "primary-frozen", "chaos rerun": "past",

@@ -82,6 +82,7 @@ func New(c *plugin.Client, version string) *cobra.Command {
 		capacity.NewAdviseCommand(c),
 		status.NewDoctorCommand(c),
 		inspect.NewCommand(c),
+		inspect.NewIndexPlanCommand(c),
 		install.NewCommand(c, version),
 		install.NewUninstallCommand(c, version),
 	)

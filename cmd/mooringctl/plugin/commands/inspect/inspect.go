@@ -1,4 +1,4 @@
-// Package inspect implements the inspect command, which scores database clusters.
+// Package inspect implements the commands inspect, which scores database clusters, and index-plan.
 package inspect
 
 import (

@@ -1,0 +1,44 @@
+package inspection
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/catalog"
+)
+
+func onDay(day int) time.Time { return time.Unix(2e9+int64(day)*86400, 0) }
+
+// idleSince inspects one table on a day, and returns the result for its first index.
+func (r *record) idleSince(day int, indexes ...catalog.Index) time.Time {
+	facts := &catalog.Facts{Engine: state.MySQL, CountedSince: onDay(0), Tables: []*catalog.Table{{Indexes: indexes}}}
+	idle := r.takeIndexes(facts, onDay(day))
+	r.Result = &agentpb.InspectReply{Indexes: &agentpb.IndexSurvey{}}
+	return idle[indexes[0].Name]
+}
+
+func TestAnIndexInheritsTheUseOfOneThatItReplaces(t *testing.T) {
+	wide := catalog.Index{Name: "wide", Ordered: true, Parts: []string{"a", "b"}}
+	narrow := catalog.Index{Name: "narrow", Ordered: true, Parts: []string{"a"}, Scans: 7}
+
+	var r record
+	require.Equal(t, onDay(0), r.idleSince(20, wide, narrow))
+	require.Equal(t, onDay(0), r.idleSince(25, wide, narrow))
+	require.Equal(t, onDay(20), r.idleSince(31, wide), "a monthly job of the dropped index needs it")
+}
+
+func TestUnverifiedPeriodsStartAgain(t *testing.T) {
+	x := catalog.Index{Name: "x"}
+
+	var r record
+	require.Equal(t, onDay(0), r.idleSince(40, x))
+	r.Result.Indexes = nil
+	require.Equal(t, onDay(41), r.idleSince(41, x))
+
+	x.Uncounted = true
+	require.Zero(t, r.idleSince(42, x))
+}

@@ -1,0 +1,107 @@
+package indexplan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+)
+
+// Align replaces the advice for one statement by the indexes that serve it in the plan, and says where the plan leaves
+// one out. It removes advice that costs writes more than it saves, and keeps any that the plan does not know.
+func (p *Plan) Align(reply *agentpb.QueryPlanReply) {
+	var aligned []*agentpb.IndexAdvice
+	shown := map[Index]bool{}
+	for _, own := range adviceByIndex(reply.GetAdvice()) {
+		first := own[0]
+		hasKeys := func(a Addition) bool { return slices.Equal(a.Keys, first.GetKeys()) }
+		serving := helping(p.Add, reply, first)
+		leftOut := slices.DeleteFunc(helping(p.LeftOut, reply, first), func(a Addition) bool { return !hasKeys(a) })
+
+		if len(leftOut) > 0 {
+			reply.Notes = append(reply.Notes, fmt.Sprintf("the database's index plan leaves out %s: %s", leftOut[0].Title(), leftOut[0].Reason))
+			if leftOut[0].Reason != reasonWrites {
+				aligned = append(aligned, own...)
+			}
+			continue
+		}
+		if len(serving) == 0 {
+			aligned = append(aligned, own...)
+			continue
+		}
+
+		for _, a := range serving {
+			if shown[a.Index] {
+				continue
+			}
+			shown[a.Index] = true
+
+			rank := 1 + slices.IndexFunc(p.Add, func(other Addition) bool { return other.Index == a.Index })
+			reply.Notes = append(reply.Notes, fmt.Sprintf("%s is index %d of %d in the database's plan: see `kubectl mooring index-plan`",
+				a.Title(), rank, len(p.Add)))
+			aligned = append(aligned, a.advice(reply.GetAdvice())...)
+		}
+	}
+	reply.Advice = aligned
+}
+
+// adviceByIndex groups the statements that create one index.
+func adviceByIndex(advice []*agentpb.IndexAdvice) (groups [][]*agentpb.IndexAdvice) {
+	for _, a := range advice {
+		if a.GetContinues() && len(groups) > 0 {
+			groups[len(groups)-1] = append(groups[len(groups)-1], a)
+		} else {
+			groups = append(groups, []*agentpb.IndexAdvice{a})
+		}
+	}
+	return groups
+}
+
+// helping returns the additions that help a statement on the table of its advice.
+func helping(all []Addition, reply *agentpb.QueryPlanReply, advice *agentpb.IndexAdvice) (found []Addition) {
+	var database string
+	if len(reply.GetPlans()) > 0 {
+		database = reply.GetPlans()[0].GetDatabase()
+	}
+
+	for _, a := range all {
+		onTable := (a.Database == "" || a.Database == database) && a.Schema == advice.GetSchema() && a.Table == advice.GetTable()
+		if onTable && slices.ContainsFunc(a.Helps, func(s Statement) bool { return s.Digest == reply.GetDigest() }) {
+			found = append(found, a)
+		}
+	}
+	return found
+}
+
+// advice prefers the statement's own advice for the same index, which has the server's costs.
+func (a Addition) advice(own []*agentpb.IndexAdvice) (all []*agentpb.IndexAdvice) {
+	for _, group := range adviceByIndex(own) {
+		if group[0].GetUndo() == a.Undo {
+			return group
+		}
+	}
+
+	for i, statement := range a.Create {
+		all = append(all, &agentpb.IndexAdvice{
+			Schema:    a.Schema,
+			Table:     a.Table,
+			Keys:      a.Keys,
+			Ddl:       statement,
+			Continues: i > 0,
+		})
+		if i == 0 {
+			all[0].Undo = a.Undo
+			all[0].Bytes = a.Bytes
+			all[0].Helps = affected(a.Helps)
+			all[0].Writes = affected(a.Writes)
+		}
+	}
+	return all
+}
+
+func affected(statements []Statement) (all []*agentpb.AffectedStatement) {
+	for _, s := range statements[:min(len(statements), maxStatements)] {
+		all = append(all, &agentpb.AffectedStatement{Digest: s.Digest, Text: s.Text, CallsPerSecond: s.CallsPerSecond})
+	}
+	return all
+}
