@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
@@ -38,10 +39,10 @@ func (s *StatementChange) Where() string {
 func (s *StatementChange) CauseText() string {
 	texts := map[string]string{
 		"cpu":          "work on a CPU",
-		"disk":         "waits for the disk",
-		"asleep":       "waits for locks or replicas",
-		"queued":       "waits behind other statements",
-		"throttled":    "waits at the CPU limit",
+		"disk":         "waiting for the disk",
+		"asleep":       "waiting for locks or replicas",
+		"queued":       "waiting behind other statements",
+		"throttled":    "waiting at the CPU limit",
 		"unattributed": "time without a known wait class",
 	}
 	return texts[s.Cause]
@@ -84,4 +85,35 @@ func (c Cost) ErrorsText() string {
 		return "unknown"
 	}
 	return units.Percent(float64(*c.Errors) / float64(max(1, c.Calls)))
+}
+
+// DifferenceText describes where most of the change in a call's time is.
+func (s *StatementChange) DifferenceText() string {
+	text := "more " + s.CauseText()
+	if s.After.OwnSeconds < s.Before.OwnSeconds {
+		text = "less " + s.CauseText()
+	}
+
+	before := s.Before.RowsPerCall
+	after := s.After.RowsPerCall
+	if max(before, after) > 2*min(before, after) && max(before, after) >= 2 {
+		text += fmt.Sprintf(", and %s rows per call instead of %s", units.Number(after), units.Number(before))
+	}
+	return text
+}
+
+// EarlierDaysText lists the earlier days that were considered.
+func (r *Comparison) EarlierDaysText() string {
+	var ages []string
+	for _, age := range r.EarlierDays {
+		ages = append(ages, units.Counted(age, "day"))
+	}
+	return "the same times " + strings.Join(ages, ", ") + " earlier"
+}
+
+// SlowestGroups returns the groups that had calls, starting with the one that has slowed most.
+func (r *Comparison) SlowestGroups() []GroupChange {
+	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g GroupChange) bool { return g.Before.Calls+g.After.Calls == 0 })
+	slices.SortStableFunc(groups, func(a, b GroupChange) int { return cmp.Compare(b.Ratio, a.Ratio) })
+	return groups
 }

@@ -47,9 +47,10 @@ func Changes(members []*Member) []query.Change {
 		}
 	}
 
+	records := slices.Clone(all)
 	for _, name := range slices.Sorted(maps.Keys(courses)) {
 		for _, c := range changesInSteps(name, courses[name], whole) {
-			recorded := slices.ContainsFunc(all, func(o query.Change) bool {
+			recorded := slices.ContainsFunc(records, func(o query.Change) bool {
 				return o.Member == name && o.Kind == c.Kind && o.Time.After(c.window.From) && o.Time.Before(c.window.To)
 			})
 			if !recorded {

@@ -180,9 +180,16 @@ func (c *comparison) explainSlowdown(j *judged) {
 		return slowdown(became, j.seconds(j.after.cost)) < margin && slowdown(was, became) >= minMedianRatio, known
 	})
 
+	usualRise := c.onEarlierDays(func(day periodPair) (alike, known bool) {
+		was, became, known := j.on(day)
+		return slowdown(was, became) >= minMedianRatio && j.ratio() < margin*slowdown(was, became), known
+	})
+
 	switch {
 	case usual == query.AsGood:
 		j.trend = query.TrendUsual
+	case usualRise == query.AsGood:
+		j.setDoubt("it also rose at this time of earlier days, from a lower level")
 	case usual == query.Unknown:
 		j.setDoubt("it was as slow at this time of some earlier days")
 	case !j.isSlower():

@@ -22,6 +22,9 @@ const (
 	settingRecordLag = 75 * time.Second
 )
 
+// EarlierDays are the ages of the days that show what is usual at a time of day.
+func EarlierDays() []int { return []int{1, 2, 7} }
+
 // Periods are the times that are compared.
 type Periods struct {
 	// Change is zero unless the periods surround one.
@@ -41,15 +44,16 @@ func Between(before, after query.Span, now time.Time) Periods {
 	return p
 }
 
-// Around returns the periods of a length before and after a change. The later one starts at settled or, if that is
-// zero, when the restarts, role changes and resizes that follow the change have ended.
-func Around(change, settled time.Time, length time.Duration, changes []query.Change, now time.Time) Periods {
+// Around returns the periods of a length before and after a change that started within a span. The later one starts at
+// settled or, if that is zero, when the restarts, role changes and resizes that follow the change have ended.
+func Around(start query.Span, settled time.Time, length time.Duration, changes []query.Change, now time.Time) Periods {
 	if settled.IsZero() {
-		settled = endOfChange(change, changes).Add(reconnectTime)
+		settled = endOfChange(start.To, changes).Add(reconnectTime)
 	}
 
-	p := Between(query.Span{From: change.Add(-length), To: change}, query.Span{From: settled, To: settled.Add(length)}, now)
-	p.Change = change
+	before := query.Span{From: start.From.Add(-length), To: start.From}
+	p := Between(before, query.Span{From: settled, To: settled.Add(length)}, now)
+	p.Change = start.To
 	return p
 }
 
@@ -80,14 +84,24 @@ func endOfChange(start time.Time, changes []query.Change) time.Time {
 // AnyKind selects the last recorded change that a user has made.
 const AnyKind = "last"
 
-// FindRecorded returns the last change of a kind up to a time, and the time before it in which it may have started.
+// RecordedKinds are the values that select a recorded change.
+func RecordedKinds() []string {
+	return []string{
+		AnyKind, query.ChangeFailover, string(state.ChangeRestart), string(state.ChangeSetting), string(state.ChangeDDL),
+		string(state.ChangeResize), string(state.ChangeRole), string(state.ChangeFault), string(state.ChangePlan),
+	}
+}
+
+// FindRecorded returns the span in which the last change of a kind has started, if that was recorded within a period.
 // One step of a rolling change stands for all of them.
-func FindRecorded(changes []query.Change, kind string, until time.Time) (_ query.Span, found bool) {
-	automatic := []string{string(state.ChangePlan), string(state.ChangeCap)}
+func FindRecorded(changes []query.Change, kind string, within query.Span) (_ query.Span, found bool) {
+	isByUser := func(c query.Change) bool {
+		return interrupts(c) || c.Kind != string(state.ChangePlan) && slices.Contains(RecordedKinds(), c.Kind)
+	}
 
 	for i, c := range slices.Backward(changes) {
-		selected := c.Kind == kind || kind == AnyKind && !slices.Contains(automatic, c.Kind)
-		if !selected || c.Time.After(until) {
+		selected := c.Kind == kind || kind == AnyKind && isByUser(c)
+		if !selected || c.Time.After(within.To) || c.Time.Before(within.From) {
 			continue
 		}
 
@@ -107,11 +121,4 @@ func FindRecorded(changes []query.Change, kind string, until time.Time) (_ query
 		return query.Span{From: first.Time.Add(-lag), To: first.Time}, true
 	}
 	return query.Span{}, false
-}
-
-// AroundRecorded is Around for a result of FindRecorded.
-func AroundRecorded(start query.Span, settled time.Time, length time.Duration, changes []query.Change, now time.Time) Periods {
-	p := Around(start.To, settled, length, changes, now)
-	p.Before = query.Span{From: start.From.Add(-length), To: start.From}
-	return p
 }
