@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,6 +35,7 @@ func (c *Controller) registerDiagnosis() {
 	} {
 		c.r.Queries[t] = service.Handle
 	}
+	c.r.Queries[v1alpha1.QueryCompare] = diagnosis.PeriodComparer{Service: service, Inspector: c.fleet, Now: time.Now}.Handle
 	c.r.Queries[v1alpha1.QueryRecords] = service.HandleRecords
 	c.r.Queries[v1alpha1.QueryMetrics] = c.answerMetrics
 

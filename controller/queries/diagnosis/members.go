@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 	corev1 "k8s.io/api/core/v1"
@@ -56,7 +57,12 @@ func (p *period) withLostServers(namespace string, current, former []inventory.S
 }
 
 // stay is a node that a member has left in a period, according to the stored state of its shard.
-type stay struct{ pod, node, policy string }
+type stay struct {
+	pod    string
+	node   string
+	policy string
+	until  time.Time
+}
 
 func (p *period) addStays(of *v1alpha1.DatabasePolicy) {
 	for _, s := range of.Status.ShardStates {
@@ -67,7 +73,7 @@ func (p *period) addStays(of *v1alpha1.DatabasePolicy) {
 			}
 			for _, e := range left {
 				if e.Node != "" && e.Until.After(p.since) {
-					p.stays = append(p.stays, stay{x.Pod, e.Node, of.Name})
+					p.stays = append(p.stays, stay{x.Pod, e.Node, of.Name, e.Until.Time})
 				}
 			}
 		}
