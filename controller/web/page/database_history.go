@@ -132,11 +132,12 @@ func (p databasePage) changeMarks(axis view, withLabels bool) (all g.Group) {
 				class += " failover"
 			}
 			title := g.El("title", text(joined(p.clock(c.Time), c.Member, c.Detail)))
-			all = append(all, shape("line", class, title, "x1", percent(x), "x2", percent(x), "y1", "-12", "y2", "100%"))
+			mark := g.Group{shape("line", class, title, "x1", percent(x), "x2", percent(x), "y1", "-12", "y2", "100%")}
 			if withLabels && !slices.ContainsFunc(labeled, func(o float64) bool { return max(o-x, x-o) < labelWidth }) {
 				labeled = append(labeled, x)
-				all = append(all, shape("text", "time "+class, g.Group{title, text(changeName(c.Kind))}, "x", percent(x), "y", "-15"))
+				mark = append(mark, shape("text", "time "+class, g.Group{title, text(changeName(c.Kind))}, "x", percent(x), "y", "-15"))
 			}
+			all = append(all, p.changeMark(c.Time, c.Kind, x, title, mark))
 		}
 	}
 	return all
@@ -175,7 +176,7 @@ func (p databasePage) changeTable(hasKind func(string) bool) dataTable {
 		if hasKind(c.Kind) {
 			t.add(p.changeCell(c.Kind, c.Detail), textCell(changeName(c.Kind)),
 				cell{content: p.ofMember(c.Member).ofDigest("").link(text(c.Member))},
-				cell{g.Text(p.clock(c.Time)), true, c.Time.Sub(p.from).Seconds()})
+				p.changeTimeCell(c.Time, c.Kind))
 		}
 	}
 	return t

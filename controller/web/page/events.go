@@ -116,11 +116,12 @@ func (p *instancePage) marks() (all g.Group) {
 
 		x := p.axis.position(c.GetTime().AsTime())
 		title := g.El("title", text(joined(p.clock(c.GetTime().AsTime()), c.GetDetail())))
-		all = append(all, shape("line", "change", title, "x1", percent(x), "x2", percent(x), "y1", "-12", "y2", "100%"))
+		mark := g.Group{shape("line", "change", title, "x1", percent(x), "x2", percent(x), "y1", "-12", "y2", "100%")}
 		if x-labeled > 0.05 { // otherwise the labels would overlap
 			labeled = x
-			all = append(all, shape("text", "time change", g.Group{title, text(changeName(c.GetKind()))}, "x", percent(x), "y", "-15"))
+			mark = append(mark, shape("text", "time change", g.Group{title, text(changeName(c.GetKind()))}, "x", percent(x), "y", "-15"))
 		}
+		all = append(all, p.changeMark(c.GetTime().AsTime(), c.GetKind(), x, title, mark))
 	}
 	return all
 }
@@ -162,7 +163,7 @@ func (p *instancePage) changes(title string, hasKind func(string) bool) dataTabl
 		at := c.GetTime().AsTime()
 		if hasKind(c.GetKind()) {
 			t.add(p.changeCell(c.GetKind(), c.GetDetail()), textCell(changeName(c.GetKind())),
-				cell{g.Text(p.clock(at)), true, at.Sub(p.from).Seconds()})
+				p.changeTimeCell(at, c.GetKind()))
 		}
 	}
 	return t

@@ -74,7 +74,7 @@ func (f *form) time(name string, latest time.Time) time.Time {
 		return time.Time{}
 	}
 
-	t, ok := parseTime(f.text(name), latest)
+	t, ok := ParseTime(f.text(name), latest)
 	if !ok {
 		f.reject(name, fmt.Sprintf("%q is not a time such as %s", f.text(name), latest.Format(time.DateTime+" MST")))
 	}

@@ -40,12 +40,12 @@ func TestATimeIsReadAsItIsPrinted(t *testing.T) {
 		"Dec 31 23:30:00", "Dec 31, 23:30:00.000 CET", "23:30", "2026-12-31 23:30", "2026-12-31T23:30:00",
 		"2026-12-31T22:30:00Z", "2027-01-01T06:30:00+08:00", "2026-12-31 22:30 UTC",
 	} {
-		got, ok := parseTime(text, now)
+		got, ok := ParseTime(text, now)
 		assert.True(t, ok && got.Equal(want), "%s is %s", text, got)
 	}
 
 	for _, text := range []string{"yesterday", "25:00", "2026-12-31 23:30 PST", "31.12.2026"} {
-		_, ok := parseTime(text, now)
+		_, ok := ParseTime(text, now)
 		assert.False(t, ok, text)
 	}
 }

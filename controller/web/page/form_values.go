@@ -57,8 +57,8 @@ var (
 	zoneLayouts  = []string{"", "Z07:00", " Z07:00", " MST"}
 )
 
-// parseTime reads a time with or without its date, year, seconds and zone. It takes what is missing from latest.
-func parseTime(text string, latest time.Time) (time.Time, bool) {
+// ParseTime reads a time with or without its date, year, seconds and zone. It takes what is missing from latest.
+func ParseTime(text string, latest time.Time) (time.Time, bool) {
 	text = strings.Join(strings.Fields(strings.ReplaceAll(text, ",", " ")), " ")
 	t, err := time.ParseInLocation(time.DateOnly, text, latest.Location())
 	if err == nil {

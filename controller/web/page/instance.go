@@ -53,6 +53,8 @@ type instancePage struct {
 	shown, earlier      query.Instance
 	reply               *agentpb.DiagnoseReply
 	steps, earlierSteps []guard.Step
+	// comparison is the verdict against the earlier period, or nil.
+	comparison g.Node
 }
 
 func (s Source) instancePage(ctx context.Context, r request) (Main, error) {
@@ -63,8 +65,10 @@ func (s Source) instancePage(ctx context.Context, r request) (Main, error) {
 
 	var earlier *Period
 	var earlierErr error
+	var comparison g.Node
 	var wg sync.WaitGroup
 	if v.compare != "" {
+		wg.Go(func() { comparison = s.comparedVerdict(ctx, v) })
 		wg.Go(func() { earlier, earlierErr = s.Period(ctx, v.namespace, v.compared().spec()) })
 	}
 
@@ -75,6 +79,7 @@ func (s Source) instancePage(ctx context.Context, r request) (Main, error) {
 	}
 
 	p := newInstancePage(v, period, period.server(v.server))
+	p.comparison = comparison
 	if earlierErr != nil {
 		p.earlier.Error = earlierErr.Error()
 	} else if earlier != nil {
@@ -124,11 +129,11 @@ func (p *instancePage) compareWith(earlier *Period) {
 
 func (p *instancePage) draw() g.Node {
 	if p.digest != "" {
-		return g.Group{p.header(), p.statement(), p.load(), p.plans(), p.metrics()}
+		return g.Group{p.header(), p.statement(), p.comparison, p.load(), p.plans(), p.metrics()}
 	}
 	findings := p.allFindings()
 	return g.Group{
-		p.header(), p.verdict(findings), p.load(),
+		p.header(), p.verdict(findings), p.comparison, p.load(),
 		h.Div(h.Class("split"), p.findings(findings, p.shown.Sessions.Value.GetBlocking()), p.incidentList()),
 		p.tables(), p.metrics(), g.Map(p.period.Layers, layers), p.coverage(),
 	}

@@ -14,6 +14,7 @@ func (p databasePage) databaseLinks() g.Node {
 		button(inspectionAddress(p.namespace, p.Name, ""), "Inspection"),
 		button(capacityAddress(p.namespace, ""), "Capacity"),
 		button(indexPlanAddress(p.namespace, p.Name), "Index plan"),
+		button(p.comparisonPath(), "Check a change"),
 
 		p.exportLink("Export"),
 	}

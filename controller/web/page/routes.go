@@ -26,9 +26,11 @@ func routes() []route {
 		{pattern: "/databases/{namespace}/{database}", page: Source.databasePage},
 		{pattern: "/databases/{namespace}/{database}/statements/{digest}", page: Source.databasePage},
 		{pattern: "/databases/{namespace}/{database}/indexes", page: Source.indexPlanPage},
+		{pattern: "/databases/{namespace}/{database}/compare", page: Source.comparisonPage},
 
 		{pattern: "/instances/{namespace}/{pod}", page: Source.instancePage},
 		{pattern: "/instances/{namespace}/{pod}/statements/{digest}", page: Source.instancePage},
+		{pattern: "/instances/{namespace}/{pod}/compare", page: Source.comparisonPage},
 
 		{pattern: "/inspection", page: Source.inspectionPage, menu: "Inspection"},
 		{pattern: "/capacity", page: Source.capacityPage, menu: "Capacity"},

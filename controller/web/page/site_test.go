@@ -194,8 +194,11 @@ func TestAnOpenedIncidentComesFirst(t *testing.T) {
 }
 
 func TestComparisonWithAnEarlierPeriod(t *testing.T) {
-	require.Regexp(t, "Calls/s200 ▲ 2×.*week before.*5.8k▲ 2×", textAt(t, shop(), ordersPath+"?compare=week"))
 	s := shop()
+	s.Query = answering(slowerOrders())
+	require.Regexp(t, "Worse.*takes 9 ms.*against the week beforeOpen the comparison.*Calls/s200 ▲ 2×.*week before",
+		textAt(t, s, ordersPath+"?compare=week"))
+
 	s.Period = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
 		if spec.At != nil {
 			return nil, errors.New(noon.Sub(spec.At.Time).String() + " is too early")

@@ -12,20 +12,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
-// combinedDigests describes the digests that stand for no single text.
-var combinedDigests = map[string]string{
-	state.DigestOther:     "(other statements)",
-	state.DigestUnsampled: "(statements whose text was not read)",
-	state.DigestTLS:       "(encrypted statements)",
-	state.DigestNone:      "(requests without a text, such as logins)",
-	state.DigestBatch:     "(pipelines of several statements)",
-}
-
-func statementText(digest, sql string) string {
-	return printable(cmp.Or(combinedDigests[digest], sql, "(digest "+digest+", no text available)"))
-}
+func statementText(digest, sql string) string { return printable(query.StatementLabel(digest, sql)) }
 
 // statementLink renders a statement on one line. An exported page wraps it instead.
 func (v view) statementLink(digest, sql string) g.Node {
@@ -86,16 +76,9 @@ func (p *instancePage) statements() dataTable {
 		highest = max(highest, highestOf(d.GetTrend()))
 	}
 
-	earlier := p.earlier.Diagnosis.Value.GetDigests()
 	for _, d := range all {
 		load, wait := waitCells(d, all[0].GetLoad())
 		calls, mean := numberCell(d.GetCallsPerSecond()), durationCell(d.GetMean())
-		if i := slices.IndexFunc(earlier, func(x *agentpb.DigestLoad) bool { return x.GetId() == d.GetId() }); i >= 0 {
-			load, calls = load.since(numberCell(earlier[i].GetLoad())), calls.since(numberCell(earlier[i].GetCallsPerSecond()))
-			mean = mean.since(durationCell(earlier[i].GetMean()))
-		} else if len(p.earlierSteps) > 0 {
-			load.content = g.Group{load.content, h.Small(h.Class("change"), g.Text("not listed before"))}
-		}
 		trend := cell{sparkline(d.GetTrend(), highest), true, float64(highestOf(d.GetTrend()))}
 		t.add(cell{content: p.statementLink(d.GetId(), d.GetText())}, load, wait, trend, calls, mean,
 			durationCell(d.GetP99()), optionalCell(d.ErrorsPerSecond))
