@@ -60,6 +60,7 @@ var compatJSONRuns = map[string][]string{
 	"chaos workflow report":  {"done"},
 	"chaos workflow run":     {"WORKFLOW"},
 	"chaos workflow watch":   {"done"},
+	"compare":                {""},
 	"describe":               {"policy orders", "instance orders-0", "instances orders-0 orders-1"},
 	"diagnose":               {""},
 	"doctor":                 {"n1"},

@@ -57,6 +57,7 @@ func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
 		"index-plan":     "",
 		"resize approve": "grow orders-0", "resize suspend": "grow", "resize resume": "grow", "resize abort": "grow",
 		"chaos run": "../../../../deploy/examples/slow-replica.yaml --watch", "chaos list": "", "chaos abort": "slow", "chaos report": "lag", "chaos compare": "lag lag", "chaos halt": "--off",
+		"compare":      "",
 		"chaos import": "-f ../../importer/testdata/mesh-delay.yaml --policy orders", "chaos templates": "primary-frozen", "chaos rerun": "past",
 		"chaos workflow run": "../../../../deploy/examples/payday-drill.yaml", "chaos workflow list": "", "chaos workflow watch": "done", "chaos workflow approve": "drill look", "chaos workflow abort": "drill", "chaos workflow report": "done",
 	}

@@ -72,6 +72,7 @@ func New(c *plugin.Client, version string) *cobra.Command {
 		diagnose.NewSessionsCommand(c),
 		diagnose.NewIncidentsCommand(c),
 		diagnose.NewCommand(c),
+		diagnose.NewCompareCommand(c),
 		diagnose.NewQueryPlanCommand(c),
 		diagnose.NewRecordsCommand(c),
 		ui.NewCommand(c),
@@ -96,7 +97,7 @@ func New(c *plugin.Client, version string) *cobra.Command {
 const outputHelp = `With -o json or -o yaml, a command prints exactly one document on standard output when it finishes:
 the resource as stored in the API server, a List of resources, or the command's result. -o name prints
 TYPE/NAME, which get, describe and wait accept. Progress messages then go to standard error.
-For pipelines, chaos run, chaos rerun, chaos report and wait experiment also support -o junit.`
+For pipelines, compare, chaos run, chaos rerun, chaos report and wait experiment also support -o junit.`
 
 // selectOutput validates -o. With a machine-readable format, it redirects all other output to standard error.
 func selectOutput(c *plugin.Client, cmd *cobra.Command, args []string) error {
@@ -131,5 +132,5 @@ func checkJUnit(cmd *cobra.Command, args []string) error {
 			}
 		}
 	}
-	return errors.New("-o junit is supported only by chaos run, chaos rerun, chaos report, chaos workflow report, and wait experiment without --for")
+	return errors.New("-o junit is supported only by compare, chaos run, chaos rerun, chaos report, chaos workflow report, and wait experiment without --for")
 }

@@ -42,6 +42,8 @@ type Cluster struct {
 	Diagnose func(v1alpha1.DiagnosticQuerySpec) query.Reply
 	// Records answers the queries of records, if it is set.
 	Records func(v1alpha1.DiagnosticQuerySpec) query.Records
+	// Compare answers the queries of compare. By default, the database is as good.
+	Compare func(v1alpha1.DiagnosticQuerySpec) query.Comparison
 	// Relay answers the queries for metrics. Without it, they are forbidden.
 	Relay func(v1alpha1.MetricsSelection) query.Metrics
 }
@@ -69,6 +71,12 @@ func (c *Cluster) Create(ctx context.Context, o client.Object, opts ...client.Cr
 		var reply any = c.Diagnose(q.Spec)
 		if q.Spec.Type == v1alpha1.QueryRecords && c.Records != nil {
 			reply = c.Records(q.Spec)
+		}
+		if q.Spec.Compare != nil {
+			reply = query.Comparison{Verdict: query.AsGood}
+		}
+		if q.Spec.Compare != nil && c.Compare != nil {
+			reply = c.Compare(q.Spec)
 		}
 		if q.Spec.Metrics != nil {
 			reply = c.Relay(*q.Spec.Metrics)

@@ -1,5 +1,5 @@
-// Package diagnose implements the commands top, sessions, diagnose, incidents, records and query-plan, which get
-// data from the controller.
+// Package diagnose implements the commands top, sessions, diagnose, incidents, records, query-plan and compare, which
+// get data from the controller.
 package diagnose
 
 import (

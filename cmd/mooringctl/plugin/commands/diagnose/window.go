@@ -1,6 +1,8 @@
 package diagnose
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -8,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
+	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 const (
@@ -37,29 +40,37 @@ func (w *window) apply(r *request) (err error) {
 	return err
 }
 
-// parseAt returns nil for an empty text. A time of day means its latest occurrence.
+// parseAt returns nil for an empty text.
 func parseAt(text string, now time.Time) (*metav1.Time, error) {
 	if text == "" {
 		return nil, nil
 	}
-	if age := new(specflags.Duration); age.Set(text) == nil {
-		return &metav1.Time{Time: now.Add(-age.Abs())}, nil
+
+	t, err := parseTime(text, now)
+	if err != nil {
+		return nil, plugin.Invalidf("invalid --at %q: %v", text, err)
 	}
-	for _, layout := range []string{"15:04", time.TimeOnly, "2006-01-02 15:04", time.DateTime, time.RFC3339} {
-		t, err := time.ParseInLocation(layout, text, now.Location())
-		switch {
-		case err != nil:
-			continue
-		case t.Year() == 0:
-			t = time.Date(now.Year(), now.Month(), now.Day(), t.Hour(), t.Minute(), t.Second(), 0, now.Location())
-			if t.After(now) {
-				t = t.AddDate(0, 0, -1)
-			}
-		case t.After(now):
-			return nil, plugin.Invalidf("--at %q is in the future: it is now %s", text, now.Format(time.RFC3339))
-		}
-		return &metav1.Time{Time: t}, nil
+	if t.After(now) {
+		return nil, plugin.Invalidf("--at %q is in the future: it is now %s", text, now.Format(time.RFC3339))
 	}
-	return nil, plugin.Invalidf("invalid --at %q: use a time such as 03:15 or %s, or an age such as 2h",
-		text, now.Format(time.RFC3339))
+	return &metav1.Time{Time: t}, nil
+}
+
+// parseTime reads a time or an age. A time of day means its latest occurrence.
+func parseTime(text string, now time.Time) (time.Time, error) {
+	text = strings.TrimSpace(text)
+	if text == "now" {
+		return now, nil
+	}
+
+	var age specflags.Duration
+	if age.Set(strings.TrimSuffix(text, " ago")) == nil {
+		return now.Add(-age.Abs()), nil
+	}
+
+	t, ok := page.ParseTime(text, now)
+	if !ok {
+		return t, fmt.Errorf("use a time such as 03:15 or %s, or an age such as 2h", now.Format(time.RFC3339))
+	}
+	return t, nil
 }
