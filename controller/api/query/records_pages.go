@@ -8,6 +8,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
+// MaxExported is the largest number of records that a command or a page reads for one search.
+const MaxExported = 100_000
+
 // RecordSource answers one query of type Records.
 type RecordSource func(context.Context, v1alpha1.DiagnosticQuerySpec) (*Records, error)
 

@@ -18,13 +18,21 @@ func (p *instancePage) connections() dataTable {
 	return t
 }
 
-// errorText adds the name of an error to its code. A gateway passes on the errors of the engine behind it.
-func errorText(engine, code string) string {
-	name := state.Engine(engine).ErrorCode(code).Name
+func errorText(engine, code string) string { return joined(code, errorName(engine, code)) }
+
+// errorName also finds the errors that a gateway passes on. Without an engine, it names a code that only one has.
+func errorName(engine, code string) string {
+	own := state.Engine(engine)
+	var names []string
 	for _, behind := range []state.Engine{state.PostgreSQL, state.MySQL, state.MongoDB, state.Redis} {
-		if behind.Wire() == state.Engine(engine).Wire() {
-			name = or(name, behind.ErrorCode(code).Name)
+		name := behind.ErrorCode(code).Name
+		if name != "" && (engine == "" || behind.Wire() == own.Wire()) {
+			names = append(names, name)
 		}
 	}
-	return joined(code, name)
+
+	if len(names) != 1 {
+		return own.ErrorCode(code).Name
+	}
+	return or(own.ErrorCode(code).Name, names[0])
 }

@@ -41,12 +41,13 @@ func pageOf[T any](r request, rows []T, size int) ([]T, g.Node) {
 }
 
 // pager says which rows a page has. An empty address means that there is no such page.
-func pager(skipped, shown, total int, previous, next string) g.Node {
+func pager(skipped, shown, total int, previous, next string, more ...g.Node) g.Node {
 	link := func(address, label string) g.Node {
 		return g.If(address != "", h.A(h.Class("button"), h.Href(address), g.Text(label)))
 	}
 	return h.Div(h.Class("pager"),
 		h.Span(g.Textf("%d to %d of %d", skipped+1, skipped+shown, total)),
+		g.Group(more),
 		link(previous, "Previous"),
 		link(next, "Next"),
 	)

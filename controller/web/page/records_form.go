@@ -46,6 +46,12 @@ func searchFields() []searchField {
 		{name: "client", label: "Client", hint: "an address or a network", rare: true, read: func(f *form, s *spec) {
 			s.Records.Client = f.text("client")
 		}},
+		{name: "application", label: "Application", rare: true, read: func(f *form, s *spec) {
+			s.Records.Application = f.text("application")
+		}},
+		{name: "dbname", label: "Database in the server", hint: "in MySQL, the schema", rare: true, read: func(f *form, s *spec) {
+			s.Records.Database = strings.TrimPrefix(f.text("dbname"), "in ")
+		}},
 		{name: "table", label: "Table", hint: "with or without its schema", rare: true, read: func(f *form, s *spec) {
 			s.Records.Table = f.text("table")
 		}},
@@ -54,7 +60,7 @@ func searchFields() []searchField {
 			s.Records.Tags = strings.Split(f.text("tag"), separator)
 		}},
 		{name: "rule", label: "Audit rule", hint: "a name, or * for any", rare: true, read: func(f *form, s *spec) {
-			s.Records.Rule = f.text("rule")
+			s.Records.Rule = strings.TrimPrefix(f.text("rule"), "rule ")
 		}},
 		{name: "digest", label: "Digest", rare: true, read: func(f *form, s *spec) {
 			s.Digest, _, _ = strings.Cut(strings.TrimPrefix(strings.ToLower(f.text("digest")), "digest "), separator)
@@ -81,7 +87,7 @@ func (v view) searchSpec(f *form) v1alpha1.DiagnosticQuerySpec {
 	spec.Records = &v1alpha1.RecordSearch{
 		Slowest:   f.text("order") == "slowest",
 		Execution: f.exactTime("execution"),
-		Before:    f.exactTime("before"),
+		InGroup:   f.groupKeys(),
 	}
 
 	for _, field := range searchFields() {
@@ -141,6 +147,9 @@ func (v view) searchForm(f *form) g.Node {
 		toolbar = nil
 	}
 	kept["order"] = f.text("order")
+	kept["in"] = f.text("in")
+
+	inGroup := h.P(text("Only the group "+joined(f.groupKeys()...)+". "), v.with(map[string]string{"in": ""}).link(g.Text("Show all")))
 
 	return h.Section(h.Class("card"), toolbar,
 		g.If(f.problems["link"] != "", alert(f.problems["link"])),
@@ -149,5 +158,6 @@ func (v view) searchForm(f *form) g.Node {
 			h.Details(h.Class("fields"), g.If(usesRare, g.Attr("open")), h.Summary(g.Text("More filters")), h.Div(h.Class("search"), rare)),
 			g.Map(slices.Sorted(maps.Keys(kept)), func(name string) g.Node { return hidden(name, kept[name]) }),
 		),
+		g.If(f.text("in") != "", inGroup),
 	)
 }

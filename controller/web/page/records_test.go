@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/api/query"
@@ -52,11 +53,11 @@ func searchRecords(t *testing.T, address string) (body string, sent v1alpha1.Dia
 func TestRecordsAreSearchedAndLeadToTheirExecution(t *testing.T) {
 	body, spec := searchRecords(t, "/records?database=orders&min=500ms&user=ann&tag=route%3D/pay&order=slowest&since=6h")
 	require.Equal(t, v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryRecords, Database: "orders", WindowSeconds: 6 * 3600, Records: &v1alpha1.RecordSearch{
+		Type: v1alpha1.QueryRecords, Database: "orders", At: &metav1.Time{Time: noon}, WindowSeconds: 6 * 3600, Records: &v1alpha1.RecordSearch{
 			MinMicroseconds: 500_000, User: "ann", Tags: []string{"route=/pay"}, Slowest: true,
 		},
 	}, spec)
-	require.Regexp(t, `orders-1 was not searched.*2 records match.*records\?execution=[^"]*59.9985Z&amp;namespace=shop&amp;pod=orders-0`, body)
+	require.Regexp(t, `orders-1 was not searched.*2 records.*records\?execution=[^"]*59.9985Z&amp;namespace=shop&amp;pod=orders-0`, body)
 
 	body, spec = searchRecords(t, "/records?pod=orders-0&execution=2026-03-01T11:59:59.9985Z")
 	require.Equal(t, 998500000, spec.Records.Execution.Nanosecond())
@@ -65,7 +66,7 @@ func TestRecordsAreSearchedAndLeadToTheirExecution(t *testing.T) {
 	_, spec = searchRecords(t, "/records?trace="+strings.Repeat("a", 32))
 	require.EqualValues(t, 14*24*3600, spec.WindowSeconds)
 	body, _ = searchRecords(t, "/records?group=tag:route")
-	require.Contains(t, body, "tag=route%3D")
+	require.Contains(t, body, "in=tag%253Aroute%3D")
 }
 
 func TestABadSearchKeepsItsFormAndSendsNothing(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
-const defaultRecords, maxRecords = 50, 100_000
+const defaultRecords = 50
 
 // recordFlags are those of the records command.
 type recordFlags struct {
@@ -88,7 +88,7 @@ func (f *recordFlags) apply(r *request) error {
 	if err := f.window.apply(r); err != nil {
 		return err
 	}
-	most := maxRecords
+	most := query.MaxExported
 	if len(f.search.GroupBy) > 0 {
 		most = v1alpha1.MaxRecords
 	}
