@@ -166,13 +166,13 @@ func browseRecords(b *testbed.Bed, tab *browser.Tab, address string, db *testbed
 	require.NoError(b.T, err)
 	require.Equal(b.T, 150, strings.Count(exported, ",orders-0,"))
 
-	tab.Fill("[name=group]", "error")
+	tab.Fill(".search [name=group]", "error")
 	tab.Click(".search button", "Search")
 	tab.Await(`one(".records tr", "42P01 · undefined table")`)
 	tab.Click(".records td.n a", "30")
 	tab.Await(`one(".records h2", "30 records") && all(".records tbody tr").length === 30`)
 
-	tab.Fill("[name=database]", "nowhere")
+	tab.Fill(".search [name=database]", "nowhere")
 	tab.Click(".search button", "Search")
-	tab.Await(`one(".alert", "nowhere") && one("[name=database]").value === "nowhere"`)
+	tab.Await(`one(".alert", "nowhere") && one(".search [name=database]").value === "nowhere"`)
 }

@@ -142,10 +142,10 @@ func TestTheSearchKeepsAWrongInputAndAcceptsWhatItPrintsInABrowser(t *testing.T)
 
 	search := func(field, value, result string) {
 		t.Helper()
-		tab.Fill("[name="+field+"]", value)
+		tab.Fill(".search [name="+field+"]", value)
 		tab.Await(`window.before = true`)
 		tab.Click(".search button", "Search")
-		tab.Await(fmt.Sprintf(`!window.before && one("[name=%s]").value === %q`, field, value))
+		tab.Await(fmt.Sprintf(`!window.before && one(".search [name=%s]").value === %q`, field, value))
 		require.Contains(t, tab.Text("[role=alert], .records h2"), result)
 	}
 	search("min", "100", "needs a unit")
@@ -160,8 +160,10 @@ func TestTheSearchKeepsAWrongInputAndAcceptsWhatItPrintsInABrowser(t *testing.T)
 
 	tab.Open(tab.Await(`document.baseURI`) + "records?user=ann&from=11:30&to=2026-03-01+11:00")
 	require.Contains(t, tab.Text("[role=alert]"), "ends after its start")
-	search("to", "11:45", "2587 records")
-	require.Equal(t, "ann", tab.Await(`one("[name=user]").value`))
+	tab.Fill(".search [name=to]", "11:45")
+	tab.Click(".search button", "Search")
+	tab.Await(`one(".period summary", "11:30:00 to 11:45:00")`)
+	require.Equal(t, "ann", tab.Await(`one(".search [name=user]").value`))
 }
 
 func TestAnAuditFindingOpensItsRecordsInABrowser(t *testing.T) {
@@ -171,6 +173,6 @@ func TestAnAuditFindingOpensItsRecordsInABrowser(t *testing.T) {
 	tab := browser.NewTab(t)
 	tab.Open(serve(t, source, noon).url + ordersPath)
 	tab.Click(".finding a", "Open its records")
-	require.Equal(t, "* orders-0", tab.Await(`one("[name=rule]").value + " " + one("[name=pod]").value`))
+	require.Equal(t, "* orders-0", tab.Await(`one(".search [name=rule]").value + " " + one(".search [name=pod]").value`))
 	require.Contains(t, tab.Text(".period summary"), "11:55:50 to 12:00:00")
 }

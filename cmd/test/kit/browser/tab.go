@@ -108,9 +108,9 @@ func (tab *Tab) SetDark(dark bool) {
 // Fill replaces the text of a field.
 func (tab *Tab) Fill(selector, text string) {
 	tab.t.Helper()
-	tab.Click(selector, "")
-	tab.Await(fmt.Sprintf("one(%q).select() ?? true", selector))
+	tab.Await(fmt.Sprintf("(e => (e.focus(), e.select(), e === document.activeElement))(one(%q))", selector))
 	tab.send("Input.insertText", params{"text": text})
+	tab.Await(fmt.Sprintf("one(%q).value === %q", selector, text))
 }
 
 // Clipboard returns the text that the page has copied.
