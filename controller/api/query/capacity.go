@@ -61,7 +61,7 @@ func (r Resource) Format(amount int64) string {
 type Usage struct {
 	// Capacity is what can fill: what a node can allocate, an instance's limit, or the space of a file system.
 	Capacity int64 `json:"capacity,omitempty"`
-	// Requested and Limited cover all pods. Those of storage are the claims, and the sizes of the file systems.
+	// Requested and Limited cover all pods. Those of storage are the claims, and the capacity.
 	Requested int64 `json:"requested,omitempty"`
 	Limited   int64 `json:"limited,omitempty"`
 	// Peak covers only databases. Others is the part of Requested that belongs to other pods.

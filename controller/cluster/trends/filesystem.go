@@ -123,6 +123,8 @@ type VolumeForecast struct {
 	Growth forecast.Growth
 	// Observed is the period that it is based on.
 	Observed time.Duration
+	// Complete is true if each shard in the file system has a daily trend.
+	Complete bool
 }
 
 // Forecast uses the daily trends of the shards in a file system. It uses the agent's forecast from the last hours
@@ -131,7 +133,7 @@ func (s *Store) Forecast(f FileSystem, now time.Time) VolumeForecast {
 	var daily VolumeForecast
 	var swing float64
 
-	complete := true
+	daily.Complete = true
 	surges := false
 
 	for _, d := range f.Directories {
@@ -144,17 +146,20 @@ func (s *Store) Forecast(f FileSystem, now time.Time) VolumeForecast {
 
 		usual := series.Latest() + growth.Swing + growth.High*surgeDays*day.Seconds()
 		surges = surges || float64(d.peakSince(now)) > usual
-		complete = complete && growth.Known
+		daily.Complete = daily.Complete && growth.Known
 	}
 
 	level := float64(f.PeakSince(now.Add(-day))) + swing
 	daily.Dates = daily.Growth.Reaches(now, level, float64(f.Capacity()))
 
 	recent := recentForecast(f.Volume(), now)
-	urgent := recent.Expected.Sub(now) < day
-	earlier := !recent.Expected.IsZero() && (daily.Expected.IsZero() || recent.Expected.Before(daily.Expected))
+	recent.Complete = daily.Complete
 
-	if !daily.Growth.Known || earlier && (urgent || surges || !complete) {
+	dated := recent.Growth.Known && !recent.Expected.IsZero()
+	earlier := dated && (daily.Expected.IsZero() || recent.Expected.Before(daily.Expected))
+	urgent := recent.Expected.Sub(now) < day
+
+	if !daily.Growth.Known || earlier && (urgent || surges || !daily.Complete) {
 		return recent
 	}
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/durationpb"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/labels"
@@ -291,11 +292,15 @@ func TestMissingDataIsUnknown(t *testing.T) {
 	young := w.addDatabase("shop", "young", "n1", 14)
 	young.Profile.Days = young.Profile.Days[measuredDays-3:]
 	young.Profile.KnownHours = 72
+	young.Volumes[0].Observed = durationpb.New(6 * time.Hour)
 
 	reply := w.ask(t, "")
 	for _, place := range append(reply.Nodes, reply.Pools...) {
 		require.Equal(t, query.OutlookUnknown, place.Memory.Outlook.State, place.Name)
 	}
+
+	require.Equal(t, "shop/young:data", reply.Volumes[0].Name())
+	require.Equal(t, query.OutlookUnknown, reply.Volumes[0].Storage.Outlook.State, "six steady hours show no trend")
 
 	require.Equal(t, []string{"shop/lost"}, reply.Unmeasured)
 	require.Len(t, reply.Silent, 2)

@@ -7,8 +7,12 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
 )
 
-// peakPeriod is that of the profiles, from which the peaks of CPU and memory come.
-const peakPeriod = 7 * day
+const (
+	// peakPeriod is that of the profiles, from which the peaks of CPU and memory come.
+	peakPeriod = 7 * day
+	// shortHorizon is how far a forecast from the last hours is trusted, as in the inspection.
+	shortHorizon = 14 * day
+)
 
 // volume is a file system.
 type volume struct {
@@ -24,7 +28,6 @@ func (o *overview) newVolume(node string, fileSystem trends.FileSystem) *volume 
 
 	usage := query.Usage{
 		Capacity: fileSystem.Capacity(),
-		Limited:  fileSystem.Volume().GetSizeBytes(),
 		Peak:     rounded(fileSystem.PeakSince(o.now.Add(-peakPeriod))),
 	}
 
@@ -57,8 +60,15 @@ func (o *overview) newVolume(node string, fileSystem trends.FileSystem) *volume 
 	current.Peak = fileSystem.Used()
 
 	outlook := o.trends.Forecast(fileSystem, o.now)
+
+	dated := !outlook.Expected.IsZero() && (outlook.Observed >= day || outlook.Expected.Sub(o.now) < shortHorizon)
+	if !outlook.Complete && !dated {
+		outlook.Growth.Known = false
+	}
+
 	usage.Outlook = outlookOf(current, outlook.Growth, outlook.Dates, outlook.Observed)
 	usage.Capacity = rounded(usage.Capacity)
+	usage.Limited = usage.Capacity
 	v.row.Storage = usage
 
 	return v
