@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -85,7 +86,11 @@ func countersToPB(snap *state.Snapshot, only string, text int) *agentpb.Counters
 	r := &agentpb.CountersReply{Time: whole.Time, NodeName: whole.NodeName, Version: whole.Version, Probe: whole.Probe}
 	for i := range snap.Instances {
 		if in := &snap.Instances[i]; only == "" || in.ID == only {
-			r.Instances = append(r.Instances, sampleToPB(trend.SampleOf(snap, in), text))
+			sample := trend.SampleOf(snap, in)
+			if in.Active != nil {
+				sample.Digests = slices.DeleteFunc(sample.Digests, func(d trend.Digest) bool { return slices.Contains(in.Active.Digests, d.ID) })
+			}
+			r.Instances = append(r.Instances, sampleToPB(sample, text))
 		}
 	}
 	return r

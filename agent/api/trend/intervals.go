@@ -115,10 +115,14 @@ func (s *Summary) Interval() state.Interval {
 	return v
 }
 
-// withoutProbe removes the statements of the active probe from the totals, and from their histogram.
+// withoutProbe removes the statements of Mooring's own logins from the totals, and from their histogram.
 func (s *Summary) withoutProbe(old, now *Sample, took Histogram) {
+	const maxFirstCalls = 100
 	for _, id := range now.probeDigests {
 		before, d := old.digest(id), now.digest(id)
+		if before.ID == "" && d.Calls > maxFirstCalls { // most of them precede old
+			continue
+		}
 		c := d.Counts.minus(before.Counts)
 		load := c.setLoad(before.LoadSplit, d.LoadSplit)
 		t := &s.Total

@@ -54,6 +54,8 @@ type Target struct {
 	// awaitSocket prevents the fallback to TCP when the unix socket is slow or busy. The account may not
 	// be valid over TCP.
 	awaitSocket bool
+	// own records the statements of the sessions. It can be nil.
+	own *ownDigests
 }
 
 // Login contains the credentials for a server.
@@ -265,6 +267,7 @@ func (p *Prober) startWorker(ctx context.Context, t Target) *worker {
 	w.failures = map[string]map[string]uint64{}
 	w.inspectNow = make(chan struct{}, 1)
 	w.processSeen = time.Now()
+	w.own = newOwnDigests(time.Now())
 	go w.run(ctx)
 	return w
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
 // loginMySQL logs in to MySQL, MariaDB and other engines that use MySQL replication.
@@ -59,12 +60,13 @@ func connectMySQL(conn net.Conn, t Target, l *Login) (*mysqlSession, error) {
 	if err != nil {
 		return nil, mysqlFailure(err, false)
 	}
-	return &mysqlSession{conn: c, heartbeat: t.Spec.Write == state.WriteReplicated}, nil
+	return &mysqlSession{conn: c, own: t.own, heartbeat: t.Spec.Write == state.WriteReplicated}, nil
 }
 
 // mysqlSession is a session with MySQL or MariaDB.
 type mysqlSession struct {
 	conn driver.Conn
+	own  *ownDigests
 	// heartbeat is true if replicas should have a heartbeat row.
 	heartbeat bool
 	// maria is true for MariaDB, which has no Group Replication.
@@ -366,6 +368,7 @@ func (s *mysqlSession) rows(sql string, args ...string) (names []string, out [][
 	if !ok {
 		return nil, nil, &Failure{Reason: ReasonError, Detail: "the driver has no queries"}
 	}
+	s.own.record(sqltext.MySQL|sqltext.Complete, []byte(sql))
 	rows, err := q.QueryContext(context.Background(), sql, named(args))
 	if err != nil {
 		return nil, nil, mysqlFailure(err, true)
@@ -404,6 +407,7 @@ func (s *mysqlSession) exec(sql string, args ...string) error {
 	if !ok {
 		return &Failure{Reason: ReasonError, Detail: "the driver has no statements"}
 	}
+	s.own.record(sqltext.MySQL|sqltext.Complete, []byte(sql))
 	if _, err := e.ExecContext(context.Background(), sql, named(args)); err != nil {
 		return mysqlFailure(err, true)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
 // greetPostgres sends an SSLRequest, which requires no login. The server does not log a disconnect after
@@ -86,7 +87,7 @@ func loginPostgres(conn net.Conn, t Target, l *Login) (session, error) {
 }
 
 func newPostgres(pg *pgconn.PgConn, t Target) *postgres {
-	return &postgres{pg: pg, dialect: dialectOf(t.Engine), heartbeat: t.Spec.Write == state.WriteReplicated}
+	return &postgres{pg: pg, own: t.own, dialect: dialectOf(t.Engine), heartbeat: t.Spec.Write == state.WriteReplicated}
 }
 
 // dialect contains the queries and defaults of a PostgreSQL-compatible engine.
@@ -118,7 +119,8 @@ func dialectOf(e state.Engine) dialect {
 
 // postgres is a session with PostgreSQL or a compatible engine.
 type postgres struct {
-	pg *pgconn.PgConn
+	pg  *pgconn.PgConn
+	own *ownDigests
 	dialect
 	// heartbeat is true if replicas should have a heartbeat row.
 	heartbeat bool
@@ -195,9 +197,15 @@ func (s *postgres) Read() (reading, error) {
 // heartbeatUnreadable explains why the heartbeat age is unknown.
 const heartbeatUnreadable = "the heartbeat table mooring.heartbeat cannot be read: create it and grant SELECT, as shown in deploy/probes"
 
+// send runs a statement.
+func (s *postgres) send(sql string, args [][]byte) *pgconn.Result {
+	s.own.record(sqltext.PostgreSQL|sqltext.Complete, []byte(sql))
+	return s.pg.ExecParams(context.Background(), sql, args, nil, nil, nil).Read()
+}
+
 // row runs a statement that returns one row of n columns.
 func (s *postgres) row(sql string, n int) ([][]byte, error) {
-	r := s.pg.ExecParams(context.Background(), sql, nil, nil, nil, nil).Read()
+	r := s.send(sql, nil)
 	if r.Err != nil {
 		return nil, postgresFailure(r.Err, !s.pg.IsClosed())
 	}
@@ -209,7 +217,7 @@ func (s *postgres) row(sql string, n int) ([][]byte, error) {
 
 // query returns each result row as a map by column name. NULL becomes "".
 func (s *postgres) query(sql string, args ...[]byte) (rows []map[string]string, _ error) {
-	result := s.pg.ExecParams(context.Background(), sql, args, nil, nil, nil).Read()
+	result := s.send(sql, args)
 	if result.Err != nil {
 		return nil, postgresFailure(result.Err, !s.pg.IsClosed())
 	}
@@ -225,7 +233,7 @@ func (s *postgres) query(sql string, args ...[]byte) (rows []map[string]string, 
 
 // Write implements session.
 func (s *postgres) Write(id string) error {
-	r := s.pg.ExecParams(context.Background(), s.write, [][]byte{[]byte(id)}, nil, nil, nil).Read()
+	r := s.send(s.write, [][]byte{[]byte(id)})
 	if r.Err != nil {
 		return postgresFailure(r.Err, !s.pg.IsClosed())
 	}

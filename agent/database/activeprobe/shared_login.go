@@ -70,6 +70,7 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 	t.TCP = p.refusals.usesTCP(t.ID) || p.socketHangs(t.ID)
 	if w := p.workerOf(t.ID); w != nil {
 		t = w.withEncryption(w.ports.narrow(t))
+		t.own = w.own
 	}
 	l := &Loan{Target: t, Login: *login, secret: p.refusals.fingerprint(login)}
 	if err := p.checkVerified(t.ID, l.secret); err != nil {
@@ -188,13 +189,20 @@ func (l *Loan) OpenWith(ctx context.Context, dial Dial) (*Session, error) {
 	t := l.Target
 	t.awaitSocket = true
 	return open(ctx, dial, t, func(conn *limitedConn) (querier, error) {
-		if l.OnRequest != nil {
-			conn.onWrite = func([]byte) { l.OnRequest() }
+		loggedIn := false
+		conn.onWrite = func(request []byte) {
+			if l.OnRequest != nil {
+				l.OnRequest()
+			}
+			if loggedIn {
+				t.own.recordCommand(t, request)
+			}
 		}
 		s, err := engines()[l.Target.Engine].login(conn, l.Target, &l.Login)
 		if err != nil {
 			return nil, err
 		}
+		loggedIn = true
 		return s.(querier), nil
 	})
 }
@@ -271,7 +279,7 @@ func (s *postgres) execute(words ...string) ([][]string, error) {
 	for _, a := range words[1:] {
 		args = append(args, []byte(a))
 	}
-	r := s.pg.ExecParams(context.Background(), words[0], args, nil, nil, nil).Read()
+	r := s.send(words[0], args)
 	if _, tooLarge := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](r.Err); tooLarge {
 		return nil, ErrReplyTooLarge
 	}

@@ -23,6 +23,7 @@ type worker struct {
 	soon chan struct{}
 	// inspectNow triggers the optional queries that are due.
 	inspectNow chan struct{}
+	own        *ownDigests
 
 	// target is the current target. conn and session are nil while the worker is disconnected. call is
 	// the request in flight.
@@ -211,9 +212,10 @@ func (w *worker) login(ctx context.Context) time.Duration {
 	w.conn = conn
 	loggedIn := &atomic.Bool{}
 	w.loggedIn = loggedIn
+	t.own = w.own
 	conn.onWrite = func(request []byte) {
-		if loggedIn.Load() && !t.usesTLS() {
-			w.recordDigest(t.Engine.Wire(), request)
+		if loggedIn.Load() {
+			t.own.recordCommand(t, request)
 		}
 	}
 	w.begin(state.ProbeRead, func() outcome {

@@ -163,6 +163,9 @@ func (pr *Probes) Report(next *state.Snapshot) error {
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		in.Active = found[in.ID]
+		if in.Active != nil && in.Statements != nil {
+			in.Active.Digests = pr.prober.OwnDigests(in.ID, in.Statements.Digests)
+		}
 		if in.Active == nil || in.Active.Stopped == "" {
 			continue
 		}
