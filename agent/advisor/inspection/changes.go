@@ -112,7 +112,7 @@ func (r *record) takeAccounts(facts *catalog.Facts, now time.Time) {
 	}
 	accounts, was := map[string]string{}, r.Accounts
 	for _, a := range facts.Accounts {
-		switch id := name(a.ID()); {
+		switch id := storedName(a.ID()); {
 		case !a.CanLogin:
 			accounts[id] = "a role that cannot log in"
 		case a.Superuser:

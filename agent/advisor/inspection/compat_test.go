@@ -22,8 +22,8 @@ func TestCompatRecord(t *testing.T) {
 	contract.Fixture(t, "inspections", func(t *testing.T, dir string) {
 		x := open(dir)
 		x.record = *contract.Filled[record]()
-		x.logins.takeLogin(state.Session{User: "app", Application: "shop", Client: "10.1.2.3:4"}, defaults, x.Watched)
-		x.logins.access([]string{"app"}, x.Watched)
+		x.logins.recordLogin(state.Session{User: "app", Application: "shop", Client: "10.1.2.3:4"}, defaults, x.Watched)
+		x.logins.recordInspection([]string{"app"}, x.Watched)
 		x.Result.Checks[0].Result = agentpb.CheckFailed
 		x.save()
 	}, func(t *testing.T, dir string) {

@@ -66,7 +66,7 @@ type instance struct {
 	declared basis
 	policy   *agentpb.InspectionPolicy
 	engine   state.Engine
-	logins   loginLog
+	logins   *loginLog
 	workload workload
 	// unreported are the changes that no snapshot has yet.
 	unreported []state.Change
@@ -88,7 +88,8 @@ func newInstance(cfg *Config, id string, now time.Time) *instance {
 // reset forgets all observations and results. The caller must hold mu.
 func (x *instance) reset(now time.Time) {
 	x.record = record{Created: now, Watched: now}
-	x.logins, x.workload = loginLog{since: now, timed: now}, workload{since: now}
+	x.logins = newLoginLog(now)
+	x.workload = workload{since: now}
 }
 
 func (x *instance) declare(in *state.Instance) {
@@ -114,7 +115,7 @@ func (x *instance) observe(in *state.InstanceStatus, now time.Time) job {
 	defer x.mu.Unlock()
 	x.declare(&in.Instance)
 	x.Watched = now
-	x.logins.check(in, now)
+	x.logins.observeProbe(in.Statements, now)
 	if now.Sub(x.workload.sampled) >= pollEvery {
 		x.workload.sample(in, x.policy, now)
 	}
@@ -279,7 +280,7 @@ func (x *instance) takeBrief(facts *catalog.Facts, now time.Time) {
 	if facts.Gaps[catalog.Settings].Denied || facts.Gaps[catalog.Sessions].Denied {
 		x.nextPoll = now.Add(deniedPause)
 	}
-	x.logins.takeSessions(facts.Sessions, x.policy, now)
+	x.logins.recordSessions(facts.Sessions, x.policy, now)
 	for _, text := range x.takeSettings(facts, now) {
 		x.unreported = append(x.unreported, state.Change{Time: now.Round(0), Kind: state.ChangeSetting, Detail: text})
 	}
@@ -342,7 +343,8 @@ func (x *instance) inputOf(in *state.InstanceStatus, facts *catalog.Facts, own s
 	rules.MarkIndexes(input)
 	input.Idle = x.takeIndexes(facts, now)
 	input.EarlierSequences = x.takeSequences(facts, now)
-	input.Access = x.logins.access(rules.Listed(input), now)
+	x.logins.recordInspection(rules.Listed(input), now)
+	input.Access = x.logins.access(now)
 	return input
 }
 
@@ -366,5 +368,5 @@ func (x *instance) login(s state.Session, at time.Time) {
 	if x.engine == state.Redis { // AUTH needs no name
 		s.User = cmp.Or(s.User, "default")
 	}
-	x.logins.takeLogin(s, x.policy, at)
+	x.logins.recordLogin(s, x.policy, at)
 }

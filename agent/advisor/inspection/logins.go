@@ -16,176 +16,268 @@ import (
 const (
 	// maxLogins limits the pairs of a user and an address.
 	maxLogins = 4096
-	maxName   = 128
-	// maxUnwatched is a pause that does not restart the period: that of a restart of the agent or the server.
-	maxUnwatched = 5 * time.Minute
+	// maxNameBytes limits the name of a user or an application.
+	maxNameBytes = 128
+	// maxProbeGap is a pause that does not restart the observation: that of a restart of the agent or the server.
+	maxProbeGap = 5 * time.Minute
 )
 
-// hidesLogins has the reasons of state.Statements.Lost for which a login can be missed.
-var hidesLogins = []string{"connections_full", "pids_full", "sessions"}
+// loginLossReasons has the reasons of state.Statements.Lost for which a login can be missed.
+var loginLossReasons = []string{"connections_full", "pids_full", "sessions"}
 
+// loginKey identifies a client.
 type loginKey struct {
 	user    string
 	address netip.Addr
 	socket  bool
 }
 
-// loginLog has who has logged in to one server.
-type loginLog struct {
-	byKey map[loginKey]*rules.Login
-	// All logins after since are known. missed is when one was last unreadable, and timed when the probe last worked.
-	since, missed, timed time.Time
-	// probed is true while it works. hidden is the sum of its counters of what it could not read, once counted is true.
-	probed, counted   bool
-	hidden            uint64
-	listed, baselines map[string]time.Time
+func keyOf(login *rules.Login) loginKey {
+	return loginKey{
+		user:    login.User,
+		address: login.Address,
+		socket:  login.Socket,
+	}
 }
 
-func (l *loginLog) miss(now time.Time) { l.since, l.missed = now, now }
+// loginLog records who has logged in to one server.
+type loginLog struct {
+	// byClient has one entry for all logins of a client.
+	byClient map[loginKey]*rules.Login
+	// completeSince is the time after which no login is missing.
+	completeSince time.Time
+	// lastMiss is when a login last was unreadable, or zero.
+	lastMiss time.Time
 
-// check restarts the period if the statement probe can have missed a login.
-func (l *loginLog) check(in *state.InstanceStatus, now time.Time) {
-	l.probed = in.Statements != nil
-	if !l.probed {
+	// probeRunning is true if the statement probe measured the server in the latest tick.
+	probeRunning bool
+	// lastProbed is the latest such tick.
+	lastProbed time.Time
+	// unreadCount is the probe's count of what can hide a login. It is nil before the first measurement.
+	unreadCount *uint64
+
+	// firstListed is rules.Access.Listed. It is replaced instead of modified, so that it can be shared.
+	firstListed map[string]time.Time
+	// baselines is rules.Access.Baselines, and is shared likewise.
+	baselines map[string]time.Time
+}
+
+func newLoginLog(now time.Time) *loginLog {
+	return &loginLog{
+		byClient:      map[loginKey]*rules.Login{},
+		completeSince: now,
+		lastProbed:    now,
+	}
+}
+
+// recordMiss restarts the observation, because a login was unreadable.
+func (l *loginLog) recordMiss(now time.Time) {
+	l.completeSince = now
+	l.lastMiss = now
+}
+
+// observeProbe restarts the observation if the statement probe can have missed a login.
+func (l *loginLog) observeProbe(statements *state.Statements, now time.Time) {
+	l.probeRunning = statements != nil
+	if !l.probeRunning {
 		return
 	}
 
-	if now.Sub(l.timed) > maxUnwatched {
-		l.since = now
+	if now.Sub(l.lastProbed) > maxProbeGap {
+		l.completeSince = now
 	}
-	hidden := in.Statements.Unread.Encrypted
-	for _, reason := range hidesLogins {
-		hidden += in.Statements.Lost[reason]
+	l.lastProbed = now
+
+	unread := statements.Unread.Encrypted
+	for _, reason := range loginLossReasons {
+		unread += statements.Lost[reason]
 	}
-	if l.counted && hidden > l.hidden {
-		l.miss(now)
+
+	if l.unreadCount != nil && unread > *l.unreadCount {
+		l.recordMiss(now)
 	}
-	l.hidden, l.counted, l.timed = hidden, true, now
+	l.unreadCount = &unread
 }
 
-func name(text string) string {
-	return strings.Clone(state.Truncate(strings.ToValidUTF8(text, "?"), maxName, ""))
+// recordLogin counts a login that the statement probe has seen.
+func (l *loginLog) recordLogin(session state.Session, policy *agentpb.InspectionPolicy, at time.Time) {
+	if session.User == "" {
+		l.recordMiss(at)
+		return
+	}
+
+	client, _ := netip.ParseAddrPort(session.Client) // it stays invalid if it is unknown
+	key := loginKey{
+		user:    storedName(session.User),
+		address: client.Addr().Unmap(),
+		socket:  session.Client == state.ClientLocal,
+	}
+
+	login, isNew := l.touch(key, policy, at)
+	login.Count++
+	setApplication(login, session.Application, isNew)
 }
 
-// entry returns the entry of a session, and whether it is new.
-func (l *loginLog) entry(s catalog.Session, p *agentpb.InspectionPolicy, now time.Time) (*rules.Login, bool) {
-	key := loginKey{name(s.User), s.Address, s.Socket}
-	if e := l.byKey[key]; e != nil {
-		e.Last = now
-		return e, false
+// recordSessions counts an open session as a use of its account, because a pool may never log in again.
+func (l *loginLog) recordSessions(sessions []catalog.Session, policy *agentpb.InspectionPolicy, now time.Time) {
+	connected := map[loginKey]bool{}
+	for _, session := range sessions {
+		key := loginKey{
+			user:    storedName(session.User),
+			address: session.Address,
+			socket:  session.Socket,
+		}
+		connected[key] = true
+
+		login, isNew := l.touch(key, policy, now)
+		if isNew || session.Application != "" { // MySQL's list has no applications
+			setApplication(login, session.Application, isNew)
+		}
 	}
-	e := &rules.Login{User: key.user, Address: s.Address, Socket: s.Socket, Last: now, NetworkSince: now}
+
+	for key, login := range l.byClient {
+		if connected[key] {
+			login.Open++
+		} else {
+			login.Open = 0
+		}
+	}
+}
+
+// touch sets the time of a client's last login, and creates its entry if it is new.
+func (l *loginLog) touch(key loginKey, policy *agentpb.InspectionPolicy, now time.Time) (login *rules.Login, isNew bool) {
+	if known := l.byClient[key]; known != nil {
+		known.Last = now
+		return known, false
+	}
+
+	login = &rules.Login{
+		User:         key.user,
+		Address:      key.address,
+		Socket:       key.socket,
+		Last:         now,
+		NetworkSince: l.firstLoginFrom(rules.NetworkOf(key.address, policy), key.user, now),
+	}
+
+	if len(l.byClient) >= maxLogins {
+		l.evictOldest()
+	}
+	l.byClient[key] = login
+
+	return login, true
+}
+
+// firstLoginFrom returns when a user first logged in from a network, or now.
+func (l *loginLog) firstLoginFrom(network netip.Prefix, user string, now time.Time) time.Time {
+	first := now
+	for _, login := range l.byClient {
+		if login.User == user && login.NetworkSince.Before(first) && network.Contains(login.Address) {
+			first = login.NetworkSince
+		}
+	}
+
+	return first
+}
+
+// evictOldest removes the client with the oldest last login. The log is then complete only after that.
+func (l *loginLog) evictOldest() {
 	var oldest *rules.Login
-	network := rules.NetworkOf(s.Address, p)
-	for _, other := range l.byKey {
-		if other.User == e.User && other.NetworkSince.Before(e.NetworkSince) && network.Contains(other.Address) {
-			e.NetworkSince = other.NetworkSince
-		}
-		if oldest == nil || other.Last.Before(oldest.Last) {
-			oldest = other
+	for _, login := range l.byClient {
+		if oldest == nil || login.Last.Before(oldest.Last) {
+			oldest = login
 		}
 	}
-	if len(l.byKey) >= maxLogins {
-		delete(l.byKey, keyOf(oldest))
-		if oldest.Last.After(l.since) {
-			l.since = oldest.Last
-		}
-	}
-	l.put(e)
-	return e, true
-}
 
-func keyOf(e *rules.Login) loginKey { return loginKey{e.User, e.Address, e.Socket} }
-
-func (l *loginLog) put(e *rules.Login) {
-	if l.byKey == nil {
-		l.byKey = map[loginKey]*rules.Login{}
+	delete(l.byClient, keyOf(oldest))
+	if oldest.Last.After(l.completeSince) {
+		l.completeSince = oldest.Last
 	}
-	l.byKey[keyOf(e)] = e
 }
 
 // setApplication keeps the name of an application, even if a tool uses the same account and address later.
-func setApplication(e *rules.Login, application string, isNew bool) {
-	if tool := rules.IsTool(application); isNew || e.Tool && !tool {
-		e.Tool, e.Application = tool, name(application)
-	}
-}
-
-func (l *loginLog) takeLogin(s state.Session, p *agentpb.InspectionPolicy, at time.Time) {
-	if s.User == "" {
-		l.miss(at)
+func setApplication(login *rules.Login, application string, isNew bool) {
+	isTool := rules.IsTool(application)
+	replacesTool := login.Tool && !isTool
+	if !isNew && !replacesTool {
 		return
 	}
-	client, _ := netip.ParseAddrPort(s.Client) // invalid if it is unknown
-	e, isNew := l.entry(catalog.Session{User: s.User, Address: client.Addr().Unmap(), Socket: s.Client == state.ClientLocal}, p, at)
-	e.Count++
-	setApplication(e, s.Application, isNew)
+
+	login.Tool = isTool
+	login.Application = storedName(application)
 }
 
-// takeSessions counts an open session as a use of its account, because a pool may never log in again.
-func (l *loginLog) takeSessions(all []catalog.Session, p *agentpb.InspectionPolicy, now time.Time) {
-	open := map[*rules.Login]bool{}
-	for _, s := range all {
-		e, isNew := l.entry(s, p, now)
-
-		open[e] = true
-		if isNew || s.Application != "" { // MySQL's list has no applications
-			setApplication(e, s.Application, isNew)
-		}
-	}
-	for _, e := range l.byKey {
-		e.Open++
-		if !open[e] {
-			e.Open = 0
-		}
-	}
+// storedName returns a valid, short copy of a name that a client has chosen.
+func storedName(text string) string {
+	valid := strings.ToValidUTF8(text, "?")
+	return strings.Clone(state.Truncate(valid, maxNameBytes, ""))
 }
 
-func (l *loginLog) export() *rules.Access {
-	a := &rules.Access{Since: l.since, Listed: l.listed, Baselines: l.baselines}
-	for _, e := range l.byKey {
-		a.Logins = append(a.Logins, *e)
-	}
-	slices.SortFunc(a.Logins, func(x, y rules.Login) int { return cmp.Or(cmp.Compare(x.User, y.User), x.Address.Compare(y.Address)) })
-	return a
-}
-
-// access returns the logins for an inspection, which has found the listed entries. It replaces its maps, so that they
-// can be shared.
-func (l *loginLog) access(listed []string, now time.Time) *rules.Access {
-	first, baselines := map[string]time.Time{}, map[string]time.Time{}
-	for _, entry := range listed {
-		first[entry] = cmp.Or(l.listed[entry], now)
-	}
-	for _, e := range l.byKey {
-		if e.Address.IsValid() {
-			baselines[e.User] = cmp.Or(l.baselines[e.User], now)
-		}
-	}
+// recordInspection starts the periods of the accounts and allowlist entries that an inspection has listed for the first
+// time, and makes the networks of new users their baseline.
+func (l *loginLog) recordInspection(listed []string, now time.Time) {
 	if len(listed) > 0 { // a failed reading must not restart the periods
-		l.listed = first
+		firstListed := map[string]time.Time{}
+		for _, name := range listed {
+			firstListed[name] = cmp.Or(l.firstListed[name], now)
+		}
+		l.firstListed = firstListed
+	}
+
+	baselines := map[string]time.Time{}
+	for _, login := range l.byClient {
+		if login.Address.IsValid() {
+			baselines[login.User] = cmp.Or(l.baselines[login.User], now)
+		}
 	}
 	l.baselines = baselines
-	a := l.export()
-	if !l.probed || now.Sub(l.missed) < maxUnwatched {
-		a.Since = time.Time{}
-	}
-	return a
 }
 
-// restore adds what an earlier agent had seen until a time.
-func (l *loginLog) restore(a *rules.Access, p *agentpb.InspectionPolicy, until time.Time) {
-	if l.since.Sub(until) <= maxUnwatched && l.missed.IsZero() {
-		l.since = a.Since
+// export returns a copy of the log.
+func (l *loginLog) export() *rules.Access {
+	access := &rules.Access{
+		Since:     l.completeSince,
+		Listed:    l.firstListed,
+		Baselines: l.baselines,
 	}
-	recent := l.byKey
-	l.byKey = nil
-	for i := range a.Logins {
-		l.put(&a.Logins[i])
+	for _, login := range l.byClient {
+		access.Logins = append(access.Logins, *login)
 	}
-	for _, again := range recent {
-		e, isNew := l.entry(catalog.Session{User: again.User, Address: again.Address, Socket: again.Socket}, p, again.Last)
-		setApplication(e, again.Application, isNew)
+
+	slices.SortFunc(access.Logins, func(a, b rules.Login) int {
+		return cmp.Or(cmp.Compare(a.User, b.User), a.Address.Compare(b.Address))
+	})
+
+	return access
+}
+
+// access is like export, for the rules. It has no Since while logins cannot be read.
+func (l *loginLog) access(now time.Time) *rules.Access {
+	access := l.export()
+	if !l.probeRunning || now.Sub(l.lastMiss) < maxProbeGap {
+		access.Since = time.Time{}
 	}
-	l.listed, l.baselines = a.Listed, a.Baselines
+
+	return access
+}
+
+// restore adds what an earlier agent had seen until it stopped.
+func (l *loginLog) restore(stored *rules.Access, policy *agentpb.InspectionPolicy, stopped time.Time) {
+	uninterrupted := l.completeSince.Sub(stopped) <= maxProbeGap && l.lastMiss.IsZero()
+	if uninterrupted {
+		l.completeSince = stored.Since
+	}
+	l.firstListed = stored.Listed
+	l.baselines = stored.Baselines
+
+	recent := l.byClient
+	l.byClient = map[loginKey]*rules.Login{}
+	for i := range stored.Logins {
+		login := &stored.Logins[i]
+		l.byClient[keyOf(login)] = login
+	}
+
+	for key, seen := range recent {
+		login, isNew := l.touch(key, policy, seen.Last)
+		setApplication(login, seen.Application, isNew)
+	}
 }

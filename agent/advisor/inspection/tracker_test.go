@@ -153,37 +153,37 @@ func TestThePeriodOfLoginsRestartsAfterAGap(t *testing.T) {
 		since time.Time
 	}{
 		"nothing":      {func(*loginLog, *state.InstanceStatus) {}, start},
-		"no user":      {func(l *loginLog, _ *state.InstanceStatus) { l.takeLogin(state.Session{}, defaults, later) }, later},
+		"no user":      {func(l *loginLog, _ *state.InstanceStatus) { l.recordLogin(state.Session{}, defaults, later) }, later},
 		"unread TLS":   {func(_ *loginLog, in *state.InstanceStatus) { in.Statements.Unread.Encrypted++ }, later},
 		"a lost event": {func(_ *loginLog, in *state.InstanceStatus) { in.Statements.Lost = map[string]uint64{"sessions": 1} }, later},
 		"no probe":     {func(_ *loginLog, in *state.InstanceStatus) { in.Statements = nil }, time.Time{}},
 		"a full log": {func(l *loginLog, _ *state.InstanceStatus) {
 			for n := range maxLogins + 1 {
-				l.takeLogin(state.Session{User: fmt.Sprint(n)}, defaults, later)
+				l.recordLogin(state.Session{User: fmt.Sprint(n)}, defaults, later)
 			}
 		}, later},
 	} {
-		l, in := &loginLog{since: start, timed: start}, instanceOf(state.Redis)
+		l, in := newLoginLog(start), instanceOf(state.Redis)
 		for now := start; now.Before(later.Add(time.Hour)); now = now.Add(time.Minute) {
 			if now.Equal(later) {
 				c.event(l, &in)
 			}
-			l.check(&in, now)
+			l.observeProbe(in.Statements, now)
 		}
-		require.Equal(t, c.since, l.access(nil, later.Add(time.Hour)).Since, name)
+		require.Equal(t, c.since, l.access(later.Add(time.Hour)).Since, name)
 	}
-	l := &loginLog{since: later}
+	l := newLoginLog(later)
 	l.restore(&rules.Access{Since: start}, defaults, later.Add(-time.Minute))
-	require.Equal(t, start, l.since)
-	l = &loginLog{since: later}
+	require.Equal(t, start, l.completeSince)
+	l = newLoginLog(later)
 	l.restore(&rules.Access{Since: start}, defaults, later.Add(-30*time.Minute))
-	require.Equal(t, later, l.since, "the agent was down for too long")
+	require.Equal(t, later, l.completeSince, "the agent was down for too long")
 }
 
 func TestLoginsAreCountedForANameThatIsNotUTF8(t *testing.T) {
-	l, now := &loginLog{}, time.Unix(2e9, 0)
+	l, now := newLoginLog(time.Time{}), time.Unix(2e9, 0)
 	for range 3 {
-		l.takeLogin(state.Session{User: "\xd2\xf8\xd0\xd0"}, defaults, now)
+		l.recordLogin(state.Session{User: "\xd2\xf8\xd0\xd0"}, defaults, now)
 	}
 	logins := l.export().Logins
 	require.Len(t, logins, 1)
