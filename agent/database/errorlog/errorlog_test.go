@@ -30,26 +30,31 @@ func TestClasses(t *testing.T) {
 	for engine, lines := range map[state.Engine]map[string]state.LogClass{
 		state.PostgreSQL: {
 			criPrefix + deadlock: state.LogDeadlock,
-			`{"log":"` + pgPrefix + `FATAL:  sorry, too many clients already\n","stream":"stderr"}`:                  state.LogConnections,
-			pgPrefix + `app@shop ERROR:  XX001: invalid page in block 3 of relation base/5/16384`:                    state.LogCorruption,
-			pgPrefix + `PANIC:  could not write to file "pg_wal/x": No space left on device`:                         state.LogDiskFull,
-			pgPrefix + `ERROR:  could not resize shared memory segment "/x": No space left on device`:                state.LogNoMemory,
-			pgPrefix + `LOG:  server process (PID 9) was terminated by signal 9: Killed`:                             state.LogCrash,
-			pgPrefix + `FATAL:  database "x must be vacuumed" does not exist`:                                        state.LogLogin,
-			pgPrefix + `ERROR:  invalid input syntax for type integer: "x process (PID 1) was terminated by signal"`: state.LogStatement,
-			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) was terminated by signal 9: Killed`:        state.LogCrash,
-			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) exited with exit code 1`:                   "",
-			pgPrefix + `ERROR:  could not read blocks 0..0 in file "base/5/1": read only 0 of 8192 bytes`:            state.LogCorruption,
-			pgPrefix + `LOG:  checkpoint starting: time`:                                                             "",
-			pgPrefix + `ERROR:  invalid input syntax for type integer: "PANIC:  invalid page in block"`:              state.LogStatement,
-			pgPrefix + `STATEMENT:  select 'ERROR:  invalid page in block'`:                                          "",
-			pgPrefix + `LOG:  statement: select 'x process (PID 1) was terminated by signal'`:                        "",
-			criPrefix + "\t" + `' PANIC:  invalid page in block'`:                                                    "",
-			`{"level":"info","record":{"error_severity":"LOG","message":"archive command failed with exit code 1"}}`: state.LogArchive,
+			pgPrefix + `FATAL:  streaming replication receiver "walreceiver" could not connect to the primary server: x`: state.LogReplication,
+			`{"log":"` + pgPrefix + `FATAL:  sorry, too many clients already\n","stream":"stderr"}`:                      state.LogConnections,
+			pgPrefix + `app@shop ERROR:  XX001: invalid page in block 3 of relation base/5/16384`:                        state.LogCorruption,
+			pgPrefix + `PANIC:  could not write to file "pg_wal/x": No space left on device`:                             state.LogDiskFull,
+			pgPrefix + `ERROR:  could not resize shared memory segment "/x": No space left on device`:                    state.LogNoMemory,
+			pgPrefix + `LOG:  server process (PID 9) was terminated by signal 9: Killed`:                                 state.LogCrash,
+			pgPrefix + `FATAL:  database "x must be vacuumed" does not exist`:                                            state.LogLogin,
+			pgPrefix + `ERROR:  invalid input syntax for type integer: "x process (PID 1) was terminated by signal"`:     state.LogStatement,
+			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) was terminated by signal 9: Killed`:            state.LogCrash,
+			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) exited with exit code 1`:                       "",
+			pgPrefix + `ERROR:  could not read blocks 0..0 in file "base/5/1": read only 0 of 8192 bytes`:                state.LogCorruption,
+			pgPrefix + `LOG:  checkpoint starting: time`:                                                                 "",
+			pgPrefix + `ERROR:  invalid input syntax for type integer: "PANIC:  invalid page in block"`:                  state.LogStatement,
+			pgPrefix + `STATEMENT:  select 'ERROR:  invalid page in block'`:                                              "",
+			pgPrefix + `LOG:  statement: select 'x process (PID 1) was terminated by signal'`:                            "",
+			criPrefix + "\t" + `' PANIC:  invalid page in block'`:                                                        "",
+			`{"level":"info","record":{"error_severity":"LOG","message":"archive command failed with exit code 1"}}`:     state.LogArchive,
 			`2027-01-04 22:00:00.123 UTC,"app","shop",77,"10.0.0.1:1",5f.4d,1,"UPDATE",2027-01-04 22:00:00 UTC,3/1,7,` +
 				`ERROR,40P01,"deadlock detected",,,`: state.LogDeadlock,
 		},
 		state.MySQL: {
+			my + "[System] [MY-010229] [Server] Starting XA crash recovery...":                         state.LogCrash,
+			my + "[System] [MY-010232] [Server] XA crash recovery finished.":                           "",
+			`{ "prio" : 1, "err_code" : 1, "msg" : "Something new` + strings.Repeat(".", maxLine):      state.LogOtherError,
+			`{ "prio" : 3, "msg" : "Access denied for user 'Disk is full'", "label" : "Note" }`:        state.LogLogin,
 			my + "[ERROR] [MY-011906] [InnoDB] Database page corruption on disk or a failed file read": state.LogCorruption,
 			my + "[Note] [MY-010926] [Server] Access denied for user 'No space left on device'@'a'":    state.LogLogin,
 			my + "[ERROR] [MY-010584] [Repl] Replica SQL for channel '': Error 'Input/output error'":   state.LogReplication,
@@ -219,4 +224,32 @@ func TestARotationDoesNotCountTheOldOutputOfTheContainer(t *testing.T) {
 	require.Equal(t, state.ErrorLog{Read: true}, n.poll())
 	n.append("7/root/data/b.log", deadlock+deadlock)
 	require.Equal(t, deadlocks(2), n.poll())
+}
+
+func TestTheJSONLogOfMySQLIsFound(t *testing.T) {
+	const name = "/data/mysqld.err.00.json"
+	const line = `{ "prio" : 0, "err_code" : 10229, "source_line" : 298, "source_file" : "xa.cc", "function" : "ha_recover", ` +
+		`"msg" : "Starting XA crash recovery...", "time" : "2027-01-05T21:41:56.069166Z", "subsystem" : "Server", "label" : "System" }` + "\n"
+	n := newNode(t)
+	n.snap.Instances[0].Engine = state.MySQL
+	n.append("7/root"+name, line)
+	require.NoError(t, os.MkdirAll(filepath.Join(n.procRoot, "7/fd"), 0o700))
+	require.NoError(t, os.Symlink(name, filepath.Join(n.procRoot, "7/fd/3")))
+	n.poll()
+
+	n.append("7/root"+name, line)
+	require.Equal(t, []state.LogCount{{Class: state.LogCrash, Lines: 1}}, n.poll().Counts)
+}
+
+func TestTheLogfileOfRedisIsFoundInItsDirectory(t *testing.T) {
+	const line = "1:M 04 Jan 2027 22:00:00.123 # Background saving error\n"
+	n := newNode(t)
+	n.snap.Instances[0].Engine = state.Redis
+	n.append("1/root/var/log/pods/shop_db-0_u/pg/0.log", criPrefix+"+ exec redis-server\n")
+	n.append("7/root/data/backup.log", "started\n")
+	n.append("7/root/data/running.log", line)
+	n.poll()
+
+	n.append("7/root/data/running.log", line)
+	require.Equal(t, []state.LogCount{{Class: state.LogArchive, Lines: 1}}, n.poll().Counts)
 }

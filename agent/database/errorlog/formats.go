@@ -95,17 +95,30 @@ const csvFieldsBeforeMessage = 13
 
 var mysqlSeverities = map[string]severity{"Note": routine, "System": routine, "Warning": warning, "ERROR": failure}
 
+const mysqlJSONPrefix = `{ "prio" : `
+
+var mysqlPriorities = map[string]string{"0": "System", "1": "ERROR", "2": "Warning", "3": "Note"}
+
 // mysqlOrigin starts the messages of InnoDB before MySQL 8, and those that the server signs with its program.
 var mysqlOrigin = regexp.MustCompile(`^(InnoDB|\S*(mysqld|mariadbd)\S*): `)
 
-// parseMySQL skips the error code, the subsystem and the origin.
+// parseMySQL reads the text format and that of log_sink_json. It skips the error code, the subsystem and the origin.
 func parseMySQL(line string) (severity, string) {
 	if strings.HasSuffix(strings.TrimRight(line, " ;\n0123456789"), "mysqld got signal") {
 		return fatal, line // the handler of a crash writes no severity
 	}
-	name, message := between(line, " [", "] ")
-	for strings.HasPrefix(message, "[") {
-		_, message, _ = strings.Cut(message, "] ")
+
+	var name, message string
+	if strings.HasPrefix(line, mysqlJSONPrefix) {
+		// The label comes last, and a long line can lack it.
+		priority, _ := between(line, mysqlJSONPrefix, ",")
+		name = mysqlPriorities[priority]
+		_, message, _ = strings.Cut(line, `"msg" : "`)
+	} else {
+		name, message = between(line, " [", "] ")
+		for strings.HasPrefix(message, "[") {
+			_, message, _ = strings.Cut(message, "] ")
+		}
 	}
 	return mysqlSeverities[name], message[len(mysqlOrigin.FindString(message)):]
 }

@@ -46,15 +46,38 @@ func (m *Monitor) sourcesOf(in *state.Instance) (all []source) {
 	for fd := 1; fd < maxDescriptors; fd++ {
 		name, _ := os.Readlink(filepath.Join(m.procRoot, strconv.Itoa(in.MainPID), "fd", strconv.Itoa(fd)))
 		isOutput := fd <= 2 && path.IsAbs(name) && !strings.HasPrefix(name, "/dev/")
-		if s := (source{in.MainPID, name}); (isOutput || isLogName(name)) && !slices.Contains(all, s) {
+		if s := (source{in.MainPID, name}); (isOutput || isLogName(name) || mysqlJSONName.MatchString(name)) && !slices.Contains(all, s) {
 			all = append(all, s)
 		}
 	}
 	if name, err := m.containerLog(in); err == nil {
 		all = append(all, source{hostPID, name})
 	}
+	if tableOf(in.Engine) == redis {
+		all = append(all, m.redisLogs(in)...)
+	}
 	return all
 }
+
+// redisLogs lists the files in the usual places of Redis's logfile, which it opens only to append a line.
+func (m *Monitor) redisLogs(in *state.Instance) (all []source) {
+	for _, dir := range []string{in.DataDir, "/var/log/redis", "/var/log/valkey"} {
+		if dir == "" {
+			continue
+		}
+		names, _ := m.files.List(m.procRoot, in.MainPID, dir) // most do not exist
+		slices.Sort(names)
+		for _, name := range names {
+			if isLogName(name) && !strings.Contains(name, "sentinel") && len(all) < maxDescriptors {
+				all = append(all, source{in.MainPID, path.Join(dir, name)})
+			}
+		}
+	}
+	return all
+}
+
+// mysqlJSONName is that of log_sink_json, such as mysqld.err.00.json.
+var mysqlJSONName = regexp.MustCompile(`\.\d\d\.json$`)
 
 // isLogName leaves out the logs of statements, and those of storage engines, which have numbers as names.
 func isLogName(name string) bool {
