@@ -283,7 +283,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 		"namespaces  list", "persistentvolumeclaims  list", "persistentvolumes  list",
 		"storageclasses  list", "csidrivers  list", "csinodes  list", "csistoragecapacities  list",
 		"backups  list", "physicalbackups  list", "mysqlbackups  list", "vitessbackups  list", "perconapgbackups  list",
-		"perconaxtradbclusterbackups  list", "perconaservermysqlbackups  list", "perconaservermongodbbackups  list",
+		"innodbclusters  list", "perconaxtradbclusterbackups  list", "perconaservermysqlbackups  list", "perconaservermongodbbackups  list",
 	}, lines("ClusterRole mooring-controller"))
 	ownTrends := "configmaps " + strings.Join(trends.ConfigMapNames(), ",") + " get,update"
 	require.ElementsMatch(t, []string{"leases  create", "leases mooring-controller get,update", ownTrends}, lines("Role mooring-controller"))

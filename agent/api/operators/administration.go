@@ -1,5 +1,11 @@
 package operators
 
+import (
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
 // Administration says where an operator keeps what a DBA would otherwise change in the server, and its backups.
 type Administration struct {
 	// Sources names the places in the operator's resource. The keys are "settings", "accounts", "allowlist", and the
@@ -12,6 +18,8 @@ type Administration struct {
 	Backups     []BackupKind
 	BackupLabel string
 	Schedule    string
+	// ClusterInPodName is true if pods are named CLUSTER-COMPONENT-ORDINAL, and BackupLabel can have another value.
+	ClusterInPodName bool
 }
 
 // BackupKind describes a resource that stands for one backup. Paths are JSONPath expressions without braces.
@@ -34,6 +42,45 @@ type BackupKind struct {
 	Repeating []string
 	// Ended is the path of the time. If it is absent, the creation of the object counts.
 	Ended string
+	// Started is the path of a schedule's latest run, if an earlier failure can hide that run's result.
+	Started string
+	// Filters has the fields that can leave a part of the database out.
+	Filters []BackupFilter
+	// Profiles is set if a backup can take its fields from the resource of its cluster.
+	Profiles *BackupProfiles
+}
+
+// BackupFilter is a field that restricts a backup if any of its values matches a pattern of Partial, and is not one
+// of Whole. In a pattern, * matches any text.
+type BackupFilter struct {
+	Path    string
+	Partial []string
+	Whole   []string
+}
+
+// BackupProfiles describes the named profiles in spec.backupProfiles of a cluster. A backup has the name of one in
+// spec.backupProfileName, or its own in spec.backupProfile.
+type BackupProfiles struct {
+	Kind     string
+	Resource string
+}
+
+// filterBy returns a filter that restricts a backup with any value except the given ones.
+func filterBy(path string, whole ...string) BackupFilter {
+	return BackupFilter{Path: path, Partial: []string{"*"}, Whole: whole}
+}
+
+var xtraBackupFilters = []BackupFilter{{Path: ".spec.containerOptions.args.xtrabackup[*]", Partial: []string{"--databases*", "--tables*"}}}
+
+// dumpInstanceFilters returns the options of MySQL Shell that omit rows or definitions.
+func dumpInstanceFilters() (all []BackupFilter) {
+	for _, option := range []string{
+		"includeSchemas[*]", "includeTables[*]", "excludeSchemas[*]", "excludeTables[*]", "where.*", "partitions.*",
+		"ddlOnly", "dataOnly", "dryRun",
+	} {
+		all = append(all, filterBy(".spec.backupProfile.dumpInstance.dumpOptions."+option, "false"))
+	}
+	return all
 }
 
 const completeCondition = `.status.conditions[?(@.type=="Complete")]`
@@ -86,6 +133,7 @@ var (
 			Group: "pxc.percona.com", Kind: "PerconaXtraDBClusterBackup", Resource: "perconaxtradbclusterbackups",
 			Cluster: []string{".spec.pxcCluster"},
 			Phase:   ".status.state", Succeeded: []string{"Succeeded"}, Failed: []string{"Failed"}, Ended: ".status.completed",
+			Filters: xtraBackupFilters,
 		}},
 		BackupLabel: instance, Schedule: "set spec.backup.schedule of the PerconaXtraDBCluster",
 	}
@@ -96,6 +144,7 @@ var (
 			Group: "ps.percona.com", Kind: "PerconaServerMySQLBackup", Resource: "perconaservermysqlbackups",
 			Cluster: []string{".spec.clusterName"},
 			Phase:   ".status.state", Succeeded: []string{"Succeeded"}, Failed: []string{"Failed", "Error"}, Ended: ".status.completed",
+			Filters: xtraBackupFilters,
 		}},
 		BackupLabel: instance, Schedule: "set spec.backup.schedule of the PerconaServerMySQL",
 	}
@@ -105,6 +154,8 @@ var (
 		Backups: []BackupKind{{
 			Group: "mysql.oracle.com", Kind: "MySQLBackup", Resource: "mysqlbackups", Cluster: []string{".spec.clusterName"},
 			Phase: ".status.status", Succeeded: []string{"Completed"}, Failed: []string{"Error"}, Ended: ".status.completionTime",
+			Filters:  dumpInstanceFilters(),
+			Profiles: &BackupProfiles{Kind: "InnoDBCluster", Resource: "innodbclusters"},
 		}},
 		BackupLabel: "mysql.oracle.com/cluster", Schedule: "set spec.backupSchedules of the InnoDBCluster",
 	}
@@ -133,7 +184,8 @@ var (
 		Backups: []BackupKind{{
 			Group: "dataprotection.kubeblocks.io", Kind: "Backup", Resource: "backups", Labels: []string{instance},
 			Phase: ".status.phase", Succeeded: []string{"Completed"}, Failed: []string{"Failed"}, Ended: ".status.completionTimestamp",
-			Logs: Labels{"dataprotection.kubeblocks.io/backup-type": "Continuous"},
+			Logs:    Labels{"dataprotection.kubeblocks.io/backup-type": "Continuous"},
+			Filters: []BackupFilter{{Path: `.metadata.labels.dataprotection\.kubeblocks\.io/backup-type`, Partial: []string{"Selective"}}},
 		}},
 		BackupLabel: instance, Schedule: "enable spec.backup of the Cluster",
 	}
@@ -162,6 +214,17 @@ func mariaDBBackup(kind, resource string) BackupKind {
 		Phase: completeCondition + ".message", Succeeded: []string{"Success"}, Failed: []string{"Failed", "SnapshotFailed"},
 		Reason: completeCondition + ".reason", Repeating: []string{"Running", "In progress"},
 		Ended: completeCondition + ".lastTransitionTime",
+		// A PhysicalBackup stays failed as long as any failed Job is retained.
+		Started: ".status.lastScheduleTime",
+		Filters: []BackupFilter{
+			filterBy(".spec.databases[*]"),
+			filterBy(".spec.tables[*]"),
+			{
+				Path:    ".spec.args[*]",
+				Partial: []string{"--no-data", "-d", "--no-create-info", "--where*", "--databases*", "--tables*", "--ignore-table*", "--ignore-database*"},
+				Whole:   []string{"--ignore-table=mysql.global_priv"},
+			},
+		},
 	}
 }
 
@@ -171,7 +234,26 @@ func tidbOperator(group, label string) Administration {
 		Backups: []BackupKind{{
 			Group: group, Kind: "Backup", Resource: "backups", Cluster: []string{".spec.br.cluster"}, Namespace: ".spec.br.clusterNamespace",
 			Phase: ".status.phase", Succeeded: []string{"Complete"}, Failed: []string{"Failed", "Invalid"}, Ended: ".status.timeCompleted",
+			Filters: []BackupFilter{
+				filterBy(".spec.tableFilter[*]", "*.*", "!mysql.*", "!sys.*"),
+				filterBy(".spec.br.db"),
+				filterBy(".spec.br.table"),
+				filterBy(".spec.backupType", "full"),
+				{Path: ".spec.backupMode", Partial: []string{"log"}},
+				{Path: ".spec.br.options[*]", Partial: []string{"--filter*", "-f*", "--db*", "--table=*", "--table"}},
+			},
 		}},
 		BackupLabel: label, Schedule: "create a BackupSchedule",
+		// In version 1, pods inherit the instance label of their TidbCluster.
+		ClusterInPodName: label == instance,
 	}
+}
+
+// BackupName returns the name by which backups refer to a pod's cluster.
+func (a Administration) BackupName(pod *corev1.Pod) string {
+	end := strings.LastIndex(pod.Name, "-"+pod.Labels[component]+"-")
+	if a.ClusterInPodName && end > 0 {
+		return pod.Name[:end]
+	}
+	return pod.Labels[a.BackupLabel]
 }

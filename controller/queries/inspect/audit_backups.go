@@ -38,6 +38,10 @@ type backup struct {
 	labels                          map[string]string
 	succeeded, repeating            bool
 	ended                           time.Time
+	// filter is the field that leaves a part of the database out, or "".
+	filter string
+	// hidesLatestRun is true if it shows a failure, although it has run again since.
+	hidesLatestRun bool
 }
 
 // backups lists each kind at most once for a request.
@@ -58,29 +62,46 @@ func (b *backups) ofKind(ctx context.Context, k operators.BackupKind) (map[strin
 }
 
 func (b *backups) list(ctx context.Context, kind schema.GroupKind, k operators.BackupKind) (map[string][]backup, error) {
-	mapping, err := b.versions(kind)
-	if err != nil {
-		return nil, err
-	}
-	all, namespace := map[string][]backup{}, b.namespace
+	namespace := b.namespace
 	if k.Namespace != "" {
 		namespace = metav1.NamespaceAll
 	}
+
+	profiles, err := b.profilesOf(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+
+	all := map[string][]backup{}
+	err = b.each(ctx, kind, namespace, func(o *unstructured.Unstructured) {
+		x, counts := backupOf(o, k)
+		if counts {
+			x.filter = filterOf(o, k, profiles[profileKey{x.namespace, x.cluster, valueAt(o, profileName)}])
+			all[x.namespace] = append(all[x.namespace], x)
+		}
+	})
+	return all, err
+}
+
+func (b *backups) each(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*unstructured.Unstructured)) error {
+	mapping, err := b.versions(kind)
+	if err != nil {
+		return err
+	}
+
 	for next := ""; ; {
 		page := &unstructured.UnstructuredList{}
 		page.SetGroupVersionKind(mapping.GroupVersionKind.GroupVersion().WithKind(kind.Kind + "List"))
 		if err := b.live.List(ctx, page, client.InNamespace(namespace), client.Limit(backupsPerPage), client.Continue(next)); err != nil {
-			return nil, err
+			return err
 		}
 		for i := range page.Items {
-			if x, counts := backupOf(&page.Items[i], k); counts {
-				all[x.namespace] = append(all[x.namespace], x)
-			}
+			visit(&page.Items[i])
 		}
 
 		next = page.GetContinue()
 		if next == "" {
-			return all, nil
+			return nil
 		}
 	}
 }
@@ -108,6 +129,8 @@ func backupOf(o *unstructured.Unstructured, k operators.BackupKind) (x backup, c
 	x.ended, x.succeeded = cmp.Or(x.ended, o.GetCreationTimestamp().Time), slices.Contains(k.Succeeded, x.phase)
 	x.repeating = slices.Contains(k.Repeating, x.phase)
 	failed := slices.Contains(k.Failed, x.phase) || slices.Contains(k.Failed, valueAt(o, k.Reason))
+	started, _ := time.Parse(time.RFC3339, valueAt(o, k.Started))
+	x.hidesLatestRun = failed && started.After(x.ended)
 	return x, (x.succeeded || x.repeating || failed) && !k.Logs.Match(x.labels)
 }
 
@@ -122,7 +145,7 @@ func (b *backups) ofCluster(ctx context.Context, c *cluster, admin operators.Adm
 		served = served || failure == nil
 		for _, x := range all[pod.Namespace] {
 			differs := func(label string) bool { return x.labels[label] != pod.Labels[label] }
-			if (k.Cluster == nil || x.cluster == pod.Labels[admin.BackupLabel]) && !slices.ContainsFunc(k.Labels, differs) {
+			if (k.Cluster == nil || x.cluster == admin.BackupName(pod)) && !slices.ContainsFunc(k.Labels, differs) {
 				own = append(own, x)
 			}
 		}
@@ -150,6 +173,9 @@ func (b *backups) check(ctx context.Context, c *cluster) *agentpb.CheckResult {
 	case apierrors.IsForbidden(err):
 		out.Summary = "the controller may not list the operator's backups"
 		out.Remedy = fmt.Sprintf("apply the ClusterRole mooring-controller of this release, which grants list on %s.%s", k.Resource, k.Group)
+		if k.Profiles != nil {
+			out.Remedy += " and " + k.Profiles.Resource + "." + k.Group
+		}
 		return out
 	case err != nil:
 		out.Summary, out.Remedy = "the backups cannot be listed: "+err.Error(), "inspect again"
@@ -165,24 +191,39 @@ func (b *backups) check(ctx context.Context, c *cluster) *agentpb.CheckResult {
 		out.Items = append(out.Items, &agentpb.CheckItem{Object: object, Evidence: fmt.Sprintf(format, args...)})
 	}
 	out.Incomplete, out.Summary, out.Remedy = false, "no backup has succeeded", admin.Schedule
-	isRepeating := func(x backup) bool { return x.repeating }
 	isRecent := func(x backup) bool { return x.succeeded && c.now.Sub(x.ended) <= limit }
-	if i := slices.IndexFunc(own, isRepeating); i >= 0 && !slices.ContainsFunc(own, isRecent) {
-		out.Incomplete = true
-		out.Summary = fmt.Sprintf("%s has been running for %s, and shows no earlier result", own[i].name, age(own[i]))
-		out.Remedy = "inspect again when it has ended"
-		return out
+	counted := slices.DeleteFunc(slices.Clone(own), func(x backup) bool { return x.filter != "" || x.repeating || x.hidesLatestRun })
+	lastFailed := len(counted) > 0 && !counted[0].succeeded
+	if !slices.ContainsFunc(counted, isRecent) {
+		for _, x := range own {
+			switch {
+			case x.filter == "" && x.repeating:
+				out.Summary = fmt.Sprintf("%s has been running for %s, and shows no earlier result", x.name, age(x))
+				out.Remedy = "inspect again when it has ended"
+			case x.filter == "" && x.hidesLatestRun && !lastFailed:
+				out.Summary = fmt.Sprintf("%s failed %s ago, and does not show the result of its later runs", x.name, age(x))
+				out.Remedy = "check its latest Job, and delete its failed Jobs"
+			case x.filter != "" && isRecent(x) && !lastFailed:
+				out.Summary = fmt.Sprintf("%s may contain only a part of the database, because of %s", x.name, x.filter)
+				out.Remedy = "take a backup without that field; if it omits nothing that you need, exempt this check"
+			default:
+				continue
+			}
+			out.Incomplete = true
+			return out
+		}
 	}
-	own = slices.DeleteFunc(own, isRepeating)
+
+	own = counted
 	if last := slices.IndexFunc(own, func(x backup) bool { return x.succeeded }); last < 0 {
-		fail("age", "the operator has no record of a successful backup")
+		fail("age", "the operator has no record of a successful backup of the whole database")
 	} else {
 		out.Summary = fmt.Sprintf("%s succeeded %s ago", own[last].name, age(own[last]))
 		if !isRecent(own[last]) {
 			fail("age", "the last successful backup is older than %s", duration.HumanDuration(limit))
 		}
 	}
-	if len(own) > 0 && !own[0].succeeded {
+	if lastFailed {
 		fail("result", "%s ended as %q, %s ago", own[0].name, own[0].phase, age(own[0]))
 		out.Remedy = "read the status and the events of " + own[0].name + ", remove the cause and take another backup"
 	}

@@ -246,6 +246,23 @@ func TestBackups(t *testing.T) {
 		return "{metadata: {labels: {" + instance + ": orders, dataprotection.kubeblocks.io/backup-type: " + kind +
 			"}}, status: {phase: Completed, completionTimestamp: NOW-6h}}"
 	}
+	tidbWith := func(spec, br string) string {
+		return "{spec: {br: {cluster: orders, " + br + "}, " + spec + "}, status: {phase: Complete, timeCompleted: NOW-1h}}"
+	}
+	failedTiDB := "{spec: {br: {cluster: orders}}, status: {phase: Failed, timeCompleted: NOW-6h}}"
+	ofRelease := map[string]string{"app.kubernetes.io/name": "tidb-cluster", "app.kubernetes.io/component": "tidb", instance: "prod"}
+	mariaDBWith := func(spec string) string {
+		return strings.Replace(ofMariaDB("Success"), "spec: {", "spec: {"+spec+", ", 1)
+	}
+	scheduled := func(at string) string {
+		return strings.Replace(ofMariaDB("Failed"), "status: {", "status: {lastScheduleTime: "+at+", ", 1)
+	}
+	oracle := map[string]string{"mysql.oracle.com/cluster": "b0", "component": "mysqld", "tier": "mysql"}
+	profiles := "{spec: {backupProfiles: [{name: all, dumpInstance: {dumpOptions: {ddlOnly: false}}}, " +
+		"{name: some, dumpInstance: {dumpOptions: {includeSchemas: [a]}}}]}}"
+	oracleWith := func(spec string) []string {
+		return []string{profiles, "{spec: {clusterName: b0, " + spec + "}, status: {status: Completed, completionTime: NOW-1h}}"}
+	}
 	good := ofCNPG("orders", "phase: completed, stoppedAt: NOW-6h")
 	for name, c := range map[string]struct {
 		labels  map[string]string
@@ -272,11 +289,29 @@ func TestBackups(t *testing.T) {
 		"of a namesake":    {tidb, []string{ofTiDB("db", "test"), ofTiDB("test", "")}, nil, report.CheckFailed},
 		"a full one":       {kubeBlocks, []string{ofKubeBlocks("Full")}, nil, report.CheckPassed},
 		"a stopped log":    {kubeBlocks, []string{ofKubeBlocks("Continuous")}, nil, report.CheckFailed},
+		"a selective one":  {kubeBlocks, []string{ofKubeBlocks("Selective")}, nil, report.CheckUnknown},
+		"some tables":      {tidb, []string{tidbWith("tableFilter: [shop.settings]", "")}, nil, report.CheckUnknown},
+		"all but one":      {tidb, []string{tidbWith(`tableFilter: ["*.*", "!shop.orders"]`, "")}, nil, report.CheckUnknown},
+		"all tables":       {tidb, []string{tidbWith(`backupType: full, tableFilter: ["*.*", "!mysql.*"]`, "")}, nil, report.CheckPassed},
+		"only the log":     {tidb, []string{tidbWith("backupMode: log", "")}, nil, report.CheckUnknown},
+		"whole failed":     {tidb, []string{failedTiDB, tidbWith("", "db: shop, table: settings")}, nil, report.CheckFailed},
+		"whole and a part": {tidb, []string{ofTiDB("db", ""), tidbWith("", "db: shop")}, nil, report.CheckPassed},
+		"release label":    {ofRelease, []string{ofTiDB("db", "")}, nil, report.CheckPassed},
+		"some schemas":     {mariadb, []string{mariaDBWith("databases: [scratch]")}, nil, report.CheckUnknown},
+		"no rows":          {mariadb, []string{mariaDBWith("args: [--verbose, --no-data]")}, nil, report.CheckUnknown},
+		"other arguments":  {mariadb, []string{mariaDBWith("args: [--verbose], databases: []")}, nil, report.CheckPassed},
+		"a retained job":   {mariadb, []string{scheduled("NOW-1h")}, nil, report.CheckUnknown},
+		"its latest job":   {mariadb, []string{scheduled("NOW-30h")}, nil, report.CheckFailed},
+		"a whole profile":  {oracle, oracleWith("backupProfileName: all"), nil, report.CheckPassed},
+		"partial profile":  {oracle, oracleWith("backupProfileName: some"), nil, report.CheckUnknown},
+		"a lost profile":   {oracle, oracleWith("backupProfileName: gone"), nil, report.CheckUnknown},
+		"own options":      {oracle, oracleWith("backupProfile: {dumpInstance: {dumpOptions: {ddlOnly: true}}}"), nil, report.CheckUnknown},
 		"its shard":        {vitess, []string{ofVitess("x-80")}, nil, report.CheckPassed},
 		"only other shard": {vitess, []string{ofVitess("80-x")}, nil, report.CheckFailed},
 	} {
 		x := clusterAt(v1alpha1.GradeCore, "a/1")
 		x.members[0].Pod.Labels = c.labels
+		x.members[0].Pod.Name = "orders-tidb-0"
 		b := &backups{namespace: "db", live: listed{objects: c.objects, err: c.err}}
 		b.versions = func(kind schema.GroupKind) (*meta.RESTMapping, error) {
 			return &meta.RESTMapping{GroupVersionKind: kind.WithVersion("v1")}, nil

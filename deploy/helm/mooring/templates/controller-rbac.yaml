@@ -87,6 +87,10 @@ rules:
 - apiGroups: [k8s.mariadb.com, mysql.oracle.com, planetscale.com]
   resources: [physicalbackups, mysqlbackups, vitessbackups]
   verbs: [list]
+# What the backup profiles of an InnoDBCluster leave out.
+- apiGroups: [mysql.oracle.com]
+  resources: [innodbclusters]
+  verbs: [list]
 - apiGroups: [pgv2.percona.com, pxc.percona.com, ps.percona.com, psmdb.percona.com]
   resources: [perconapgbackups, perconaxtradbclusterbackups, perconaservermysqlbackups, perconaservermongodbbackups]
   verbs: [list]
