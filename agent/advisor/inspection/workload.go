@@ -84,7 +84,8 @@ func (w *workload) sample(in *state.InstanceStatus, p *agentpb.InspectionPolicy,
 		if calls > 0 && (d.ID == state.DigestOther || d.ID == state.DigestTLS || d.ID == state.DigestUnsampled) {
 			w.unlisted = now
 		}
-		if calls == 0 || !agentpb.IsStatement(d.ID) {
+		isOwn := in.Active != nil && slices.Contains(in.Active.Digests, d.ID)
+		if calls == 0 || isOwn || !agentpb.IsStatement(d.ID) {
 			continue
 		}
 		s := cmp.Or(w.statements[d.ID], &statement{})
