@@ -35,6 +35,9 @@ func TestAStatementBecomesTheQueryThatFindsItsRows(t *testing.T) {
 		{my, "delete t from t join u using (i)", "SELECT * FROM t join u using (i)"},
 		{pg, "with x as (select 1) insert into t (a) select a from x join u on true on conflict do nothing",
 			"with x as (select 1) select a from x join u on true"},
+		{pg, "with a as (select 1), d (x) as (update t set b = 1 from u where c = 2 returning t.i) select x from d",
+			"with a as (select 1), d (x) AS MATERIALIZED (SELECT t.i FROM t , u where c = 2 ) select x from d"},
+		{pg, "with d as (delete from t returning i) select 1", "with d as (delete from t returning i) select 1"},
 		{my, "insert into t values ((select 1)) on duplicate key update a = 1", ""},
 	} {
 		s, err := Parse(c.dialect, c.text)
@@ -64,9 +67,13 @@ func TestStructure(t *testing.T) {
 			"a equal or, b above or, c between, d prefix, e substring",
 		"select 1 from t, u where (t.i = u.i and a = 1 and b < 2) or (t.i = u.i and a in (2, 3) and (b < 3 or c = 1))": "t u | " +
 			"t.i join, a equal, b below or, t.i join, a in, b below or, c equal or",
-		"select case when a = 1 then 1 end from t where not (b = 1) and f(c) = 1 and d + 1 = 2 and e <> 1 and g <@ h": "t | ",
-		"select 1 from t where a = 1 or exists (select 1 from u where b < now())":                                     "t u | a equal or, b below",
-		"select 1 from t where lower(a::text) = $1 and b is null and c::date = $2":                                    "t | a equal, b equal",
+		"select case when a = 1 then 1 end from t where not (b = 1) and f(c) = 1 and d + 1 = 2 and e <> 1 and g <@ h": "t | " +
+			"b other, c other, d other, e unequal, g other",
+		"select 1 from t where not a and b is true and c like $1 and d like $2 || '%' and e @> $3 and 1 = 1 and f ilike 'x'": "t | " +
+			"a equal, b equal, c pattern, d prefix, e contains, f substring",
+		"select 1 from t join u using (i, j) where a between b and c and d is not null": "t u | u.i join, u.j join, a between, d unequal",
+		"select 1 from t where a = 1 or exists (select 1 from u where b < now())":       "t u | a equal or,  other or, b below",
+		"select 1 from t where lower(a::text) = $1 and b is null and c::date = $2":      "t | a equal, b null, c other",
 	} {
 		parsed, err := Parse(pg, text)
 		require.NoError(t, err)
@@ -76,13 +83,47 @@ func TestStructure(t *testing.T) {
 			tables = append(tables, strings.TrimSuffix(strings.TrimPrefix(x.Schema+"."+x.Name, ".")+":"+x.Alias, ":"+x.Name))
 		}
 		for _, p := range s.Predicates {
-			operator := []string{"equal", "in", "above", "below", "between", "prefix", "substring", "join"}[p.Operator]
+			operator := strings.Fields("equal in above below between prefix substring join null pattern unequal contains other")[p.Operator]
 			if p.Alternative {
 				operator += " or"
 			}
 			predicates = append(predicates, fmt.Sprint(strings.TrimPrefix(p.Column.Qualifier+"."+p.Column.Name, "."), " ", operator))
 		}
 		assert.Equal(t, want, strings.Join(tables, " ")+" | "+strings.Join(predicates, ", "), text)
+	}
+}
+
+func TestOnlyConstantOperandsCanBeMeasured(t *testing.T) {
+	for condition, want := range map[string]string{
+		"a in (1, 'x') order by b":                     "in (1, 'x')",
+		"a between 1 and 2 and b = 3":                  "between 1 and 2",
+		"(a > '2027-01-01'::timestamp with time zone)": "> '2027-01-01'::timestamp with time zone",
+		"a <= now() - interval '1' day":                "<= now() - interval '1' day",
+		"7 = a":                                        "= 7",
+		"not a":                                        "= false",
+		"a is not null":                                "is not null",
+		"a = $1":                                       "",
+		"a between 1 and $1":                           "",
+		"a = 1 + b":                                    "",
+		"a = own_function(1)":                          "",
+		"a in (select 1)":                              "",
+		"a = 1; drop table t":                          "",
+	} {
+		tokens, _ := Tokenize(pg, condition)
+		assert.Equal(t, want, tokens.Predicates()[0].Test.String(), condition)
+	}
+}
+
+func TestResult(t *testing.T) {
+	for text, want := range map[string]Result{
+		"select * from t where a = 1 limit 5, 10": {Plain: true, Limited: true, Limit: 15},
+		"select * from t order by a limit ?":      {Plain: true, Sorted: true, Limited: true},
+		"select f(a), t.* from t":                 {Plain: true, Calls: true},
+		"select distinct * from t":                {},
+		"select count(*) from t":                  {Calls: true, Columns: []string{"select", "from", "t"}},
+	} {
+		tokens, _ := Tokenize(my, text)
+		assert.Equal(t, want, tokens.Result(), text)
 	}
 }
 
@@ -111,6 +152,8 @@ func TestAnySequenceOfTokensEndsWithLinearMemory(t *testing.T) {
 			{"update t set a = 1 where ", "a is distinct from ", "a is distinct"},
 			{"select 1 from t where ", "a=1 or ", "b=1"},
 			{"select 1 from t where ", "a between or "},
+			{"select 1 from t where ", "a in (1,1) and not f(b) and ", "c"},
+			{"with ", "d as (delete from t returning a),", "e as (select 1) select * from d"},
 			{"select ", "min(a),", "1"},
 			{"select ", "(select 1),", "1"},
 			{"select ", "(", "1", ")"},
@@ -125,6 +168,7 @@ func TestAnySequenceOfTokensEndsWithLinearMemory(t *testing.T) {
 			tokens.Predicates()
 			if s, err := Parse(d, text); err == nil {
 				s.Query.Structure()
+				s.Query.Result()
 				s.Query.NestedTokens()
 				s.Query.WithVariableSubqueries()
 			}

@@ -40,7 +40,7 @@ const (
 // Statement is a statement in the form in which it can be planned.
 type Statement struct {
 	// Query finds the rows that the statement reads or changes, without locking them. It is empty for an INSERT
-	// of values. MERGE and writes inside WITH, which only PostgreSQL has, stay as they are.
+	// of values. MERGE and an INSERT inside WITH, which only PostgreSQL has, stay as they are.
 	Query Tokens
 	// Verb is empty unless a write was turned into Query. Assigned lists the columns that an Update sets.
 	Verb     Verb
@@ -71,7 +71,12 @@ func Parse(d sqltext.Dialect, text string) (*Statement, error) {
 	if t.At(0).Is("with") {
 		verb = t.find(0, "select", "insert", "update", "delete", "merge")
 	}
-	with, rest := t.slice(0, verb), t.from(verb)
+	with := t.slice(0, verb)
+	rest := t.from(verb)
+	if queries, ok := with.writesAsQueries(rest); ok {
+		with = queries
+		t = with.concat(rest)
+	}
 	s := &Statement{}
 	switch first := rest.At(0); {
 	case first.Is("merge"), with.hasWrite():
@@ -102,6 +107,55 @@ func (t Tokens) hasWrite() bool {
 		}
 	}
 	return false
+}
+
+// writesAsQueries turns each UPDATE and DELETE of a WITH clause into a query for its RETURNING list. It fails if there
+// is none, or if one is not used, because the server would then not plan its query.
+func (t Tokens) writesAsQueries(rest Tokens) (_ Tokens, ok bool) {
+	if !t.hasWrite() {
+		return t, false
+	}
+
+	uses := map[string]int{}
+	for _, name := range slices.Concat(t.Names(), rest.Names()) {
+		uses[name]++
+	}
+
+	result := Tokens{Dialect: t.Dialect}
+	for start := t.skip(1, "recursive"); start < len(t.List); {
+		end := t.find(start, ",")
+		as := t.find(start, "as")
+		open := t.skip(as+1, "not", "materialized")
+		body := t.slice(open+1, end-1)
+		if len(result.List) == 0 {
+			result.add(t.slice(0, start))
+		}
+
+		if body.At(0).Is("update", "delete") {
+			name, _ := t.name(start)
+			returning := body.from(body.find(0, "returning") + 1)
+			if len(returning.List) == 0 || uses[strings.ToLower(name)] < 2 {
+				return t, false
+			}
+			result.add(t.slice(start, as), t.words("AS MATERIALIZED (SELECT"), returning, body.rowsOfWrite(), t.slice(end-1, end+1))
+		} else {
+			result.add(t.slice(start, end+1))
+		}
+		start = end + 1
+	}
+	return result, !result.hasWrite() && result.At(0).Is("with")
+}
+
+// rowsOfWrite returns the query of an UPDATE or DELETE from its FROM on.
+func (t Tokens) rowsOfWrite() Tokens {
+	var unused Statement
+	rewrite := unused.delete
+	if t.At(0).Is("update") {
+		rewrite = unused.update
+	}
+
+	query := rewrite(t)
+	return query.from(query.find(0, "from"))
 }
 
 // withoutLocks removes the locking clauses, which need more privileges and do not change how rows are found.

@@ -22,43 +22,12 @@ type Column struct {
 	block    int
 }
 
-// Operator is a kind of comparison.
-type Operator uint8
-
-// The operators.
-const (
-	Equal Operator = iota
-	// In is a list of values or a subquery.
-	In
-	Above
-	Below
-	Between
-	// Prefix is LIKE with a pattern that may start with a constant.
-	Prefix
-	// Substring is any other LIKE. It is the only operator that a B-tree cannot serve.
-	Substring
-	// Join is the equality of two columns.
-	Join
-)
-
-// IsExact reports whether the operator compares a column with single values.
-func (o Operator) IsExact() bool { return o == Equal || o == In }
-
-// Predicate compares a column with values or, for Join, with Other.
-type Predicate struct {
-	Column, Other Column
-	Operator      Operator
-	// Alternative is true below an OR, unless each of its branches has such a comparison.
-	Alternative bool
-	// Sign is the index of the operator's token. Values has those of the operands that are one literal or parameter.
-	Sign   int
-	Values []int
-}
-
 // SortKey is a column of ORDER BY.
 type SortKey struct {
 	Column
 	Descending bool
+	// NullsReversed is true for NULLS FIRST in ascending order, and for NULLS LAST in descending order.
+	NullsReversed bool
 }
 
 // Structure is what an index for a query depends on.
@@ -67,6 +36,13 @@ type Structure struct {
 	Predicates []Predicate
 	// Firsts has the orderings of which only the first rows are needed: ORDER BY with a limit, MIN and MAX.
 	Firsts [][]SortKey
+	// SortsByExpression is true if such an ordering is missing from Firsts, because it is not one of columns.
+	SortsByExpression bool
+	// Optional is true if a parameter switches a condition off, as in $1 IS NULL OR a = $1.
+	Optional bool
+
+	// consumed is the index up to which the tokens belong to the last predicate.
+	consumed int
 }
 
 type clause uint8
@@ -90,6 +66,8 @@ type scope struct {
 	ors   []int
 	// groupOrEnd is the index of the next GROUP or of the closing bracket, once that was needed.
 	groupOrEnd int
+	// outer is true from LEFT, RIGHT or FULL JOIN to the end of its condition.
+	outer bool
 }
 
 var (
@@ -119,8 +97,9 @@ func (t Tokens) read(outer scope) (s Structure) {
 		switch {
 		case t.At(i - 1).Is("."):
 		case x.Is("(", "["):
-			inner := scope{block: top.block, clause: top.clause, first: len(s.Predicates)}
-			if top.clause != fromClause && i > 0 && !t.At(i-1).Is("where", "on", "and", "or", "(") {
+			inner := scope{block: top.block, clause: top.clause, first: len(s.Predicates), outer: top.outer}
+			isOperand := top.clause != fromClause && i > 0 && !t.At(i-1).Is("where", "on", "and", "or", "(")
+			if isOperand || t.At(i-1).Is("using", "index", "key", "partition") {
 				inner = scope{first: len(s.Predicates)}
 			}
 			scopes = append(scopes, inner)
@@ -134,6 +113,7 @@ func (t Tokens) read(outer scope) (s Structure) {
 		case top.block == 0:
 		case x.Is("from") && !t.At(i-1).Is("distinct"), x.Is("join"), x.Is(",", "straight_join") && top.clause == onClause:
 			s.enter(top, fromClause)
+			top.outer = x.Is("join") && t.At(i-1).Is("left", "right", "full", "outer")
 		case x.Is("on") && top.clause == fromClause:
 			s.enter(top, onClause)
 		case x.Is("where"):
@@ -191,6 +171,7 @@ func (s *Structure) markAlternatives(in *scope) {
 	for i := in.first; i < len(s.Predicates); i++ {
 		if p := &s.Predicates[i]; p.Column.block == in.block && !p.Alternative {
 			p.Alternative = branches[p.search()] < len(ends)
+			p.Branched = true
 		}
 	}
 }
@@ -199,19 +180,19 @@ func (s *Structure) markAlternatives(in *scope) {
 func (s *Structure) readAfter(t Tokens, i int, in *scope) {
 	switch x := t.List[i]; {
 	case in.clause == fromClause && x.Is("from", "join", "straight_join", ",", "(") && !t.At(i+1).Is("select", "with", "values"):
-		indexList := x.Is("(") && t.At(i-1).Is("using", "index", "key", "partition")
-		if table, ok := t.table(t.skip(i+1, "only", "lateral")); ok && !indexList {
+		if table, ok := t.table(t.skip(i+1, "only", "lateral")); ok {
 			table.block = in.block
 			s.Tables = append(s.Tables, table)
 		}
 	case (in.clause == whereClause || in.clause == onClause) && x.Is("where", "on", "and", "or", "("):
-		if p, ok := t.predicate(i + 1); ok {
-			p.Column.block, p.Other.block = in.block, in.block
-			s.Predicates = append(s.Predicates, p)
-		}
+		s.readCondition(t, i+1, in)
+	case in.clause == fromClause && x.Is("using") && t.At(i+1).Is("(") && len(s.Tables) > 1:
+		s.readUsing(t, i+2, in)
 	case x.Is("order") && t.At(i+1).Is("by") && in.block > 0:
 		if keys := t.limitedOrder(i+2, in.block); keys != nil {
 			s.Firsts = append(s.Firsts, keys)
+		} else if t.At(t.find(i+2, "limit", "fetch", "order", ")")).Is("limit", "fetch") {
+			s.SortsByExpression = true
 		}
 	case in.clause == selectClause && x.Is("min", "max") && t.At(i+1).Is("("):
 		if in.groupOrEnd < i {
@@ -222,6 +203,48 @@ func (s *Structure) readAfter(t Tokens, i int, in *scope) {
 			c.block = in.block
 			s.Firsts = append(s.Firsts, []SortKey{{Column: c}})
 		}
+	}
+}
+
+// readCondition adds the predicate that starts at i.
+func (s *Structure) readCondition(t Tokens, i int, in *scope) {
+	if i < s.consumed {
+		return
+	}
+
+	p, end := t.comparison(i)
+	if end == i {
+		if t.At(i).Is("(") { // its content is read next
+			return
+		}
+		p, end = t.otherCondition(i)
+	}
+	if p.Operator == Constant {
+		s.Optional = s.Optional || t.At(i).Kind == sqltext.Parameter
+		return
+	}
+
+	s.consumed = end
+	p.Column.block = in.block
+	p.Other.block = in.block
+	p.Outer = in.outer && in.clause == onClause
+	s.Predicates = append(s.Predicates, p)
+}
+
+// readUsing adds a join for each column from i on. The other side is the first table that has the column.
+func (s *Structure) readUsing(t Tokens, i int, in *scope) {
+	joined := s.Tables[len(s.Tables)-1]
+	for ; t.At(i-1).Is("(", ","); i += 2 {
+		name, ok := t.name(i)
+		if !ok || !t.At(i+1).Is(",", ")") {
+			return
+		}
+		s.Predicates = append(s.Predicates, Predicate{
+			Column:   Column{Qualifier: joined.Alias, Name: name, block: in.block},
+			Other:    Column{Name: name, block: in.block},
+			Operator: Join,
+			Outer:    in.outer,
+		})
 	}
 }
 
@@ -273,66 +296,6 @@ func (t Tokens) column(i int) (c Column, end int) {
 	}
 }
 
-// endsOperand reports whether no arithmetic or call continues at i.
-func (t Tokens) endsOperand(i int) bool {
-	return t.At(i).Kind == 0 || t.At(i).Kind == sqltext.Word || t.At(i).Is(")", ",")
-}
-
-// values returns i if the operand there is one literal or parameter.
-func (t Tokens) values(i int) []int {
-	if kind := t.At(i).Kind; (kind == sqltext.Literal || kind == sqltext.Parameter) && t.endsOperand(i+1) {
-		return []int{i}
-	}
-	return nil
-}
-
-var comparisons = map[string]Operator{"=": Equal, "<=>": Equal, ">": Above, ">=": Above, "<": Below, "<=": Below}
-
-func (t Tokens) predicate(i int) (p Predicate, ok bool) {
-	if kind := t.At(i).Kind; kind == sqltext.Literal || kind == sqltext.Parameter {
-		c, end := t.column(i + 2)
-		return Predicate{Column: c, Sign: i + 1, Values: []int{i}}, t.At(i+1).Is("=") && end > i+2 && t.endsOperand(end)
-	}
-
-	p.Column, p.Sign = t.column(i)
-	if p.Sign == i {
-		return p, false
-	}
-
-	sign, right := t.At(p.Sign), p.Sign+1
-	p.Values = t.values(right)
-	other, end := t.column(right)
-	isColumn := end > right && t.endsOperand(end) && !t.At(right).Is("date", "time", "timestamp", "interval", "binary")
-	switch operator, compares := comparisons[sign.Text]; {
-	case sign.Is("=") && t.At(right).Is("any"), sign.Is("in"):
-		p.Operator = In
-		for j := right + 1; t.At(right).Is("(") && t.values(j) != nil && t.At(j-1).Is("(", ","); j += 2 {
-			p.Values = append(p.Values, j)
-		}
-	case sign.Is("=") && isColumn:
-		p.Operator, p.Other = Join, other
-	case compares:
-		p.Operator = operator
-		return p, !isColumn && (t.At(right).Spaced || !t.At(right).Is("@", "-")) // not <@ or <->
-	case sign.Is("is") && t.At(right).Is("null"):
-	case sign.Is("between"):
-		p.Operator = Between
-		if and := t.find(right, "and", "between", ")", "]"); t.At(and).Is("and") {
-			p.Values = append(p.Values, t.values(and+1)...)
-		}
-	case sign.Is("like", "~~"):
-		p.Operator = Prefix
-		pattern := t.At(t.skip(right, "binary"))
-		anchored := pattern.Kind == sqltext.Literal && strings.IndexAny(pattern.Text, "%_") != 1
-		if !anchored && pattern.Kind != sqltext.Parameter {
-			p.Operator = Substring
-		}
-	default:
-		return p, false
-	}
-	return p, true
-}
-
 // limitedOrder returns the keys of an ORDER BY if they are all columns, and a limit follows.
 func (t Tokens) limitedOrder(i, block int) (keys []SortKey) {
 	for {
@@ -341,8 +304,14 @@ func (t Tokens) limitedOrder(i, block int) (keys []SortKey) {
 			return nil
 		}
 		c.block = block
-		keys = append(keys, SortKey{c, t.At(end).Is("desc")})
+		key := SortKey{Column: c, Descending: t.At(end).Is("desc")}
 		i = t.skip(end, "asc", "desc")
+		if t.At(i).Is("nulls") {
+			key.NullsReversed = t.At(i+1).Is("first") != key.Descending
+			i += 2
+		}
+		keys = append(keys, key)
+
 		switch {
 		case t.At(i).Is("limit", "offset", "fetch"):
 			return keys
