@@ -28,11 +28,12 @@ func (l *Ledger) Of(id string) *Budget {
 		l.budgets = map[string]*Budget{}
 	}
 	maps.DeleteFunc(l.budgets, func(_ string, b *Budget) bool { return b.status() == nil })
-	l.budgets[id] = New(func() *state.InstanceStatus { return l.status(id) })
+	l.budgets[id] = New(func() *state.InstanceStatus { return l.Status(id) })
 	return l.budgets[id]
 }
 
-func (l *Ledger) status(id string) *state.InstanceStatus {
+// Status returns the latest measurements of an instance, or nil.
+func (l *Ledger) Status(id string) *state.InstanceStatus {
 	if l.Latest == nil {
 		return nil
 	}

@@ -8,13 +8,14 @@ package catalog
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
 
 // Reader reads the catalog of one server or, for PostgreSQL, of one database.
 type Reader interface {
-	// Find returns the tables and views that have one of the names, in any schema.
+	// Find returns the tables and views that have one of the names, in any schema. PostgreSQL's largest come first.
 	Find(names []string) ([]Name, error)
 	// Table returns nil for a view, and for a table that does not exist or that the account may not see.
 	Table(Name) (*Table, error)
@@ -41,6 +42,8 @@ type Table struct {
 	Analyzed time.Time
 	Columns  []Column
 	Indexes  []Index
+	// Only a Reader sets Details.
+	Details
 
 	// Only Read sets these. It includes the indexes in DataBytes, and describes no columns and keys.
 	// Database is set for PostgreSQL. Keyless is true if the table could have a primary key, and has none.
@@ -67,7 +70,16 @@ const (
 type Column struct {
 	Name  string
 	Class Class
+	// Type is the name of its type without a length, or of a domain's base type.
+	Type string
+	// Bytes is the size of the longest possible value. It is Unlimited without a limit, and 0 if it is small or not read.
+	Bytes int
+	// Characters is the declared length of a string in MySQL.
+	Characters int
 }
+
+// Unlimited is the size of a type without a maximum length.
+const Unlimited = -1
 
 // Index is an index of a table.
 type Index struct {
@@ -78,6 +90,8 @@ type Index struct {
 	Invalid bool
 	// Ordered is true for a B-tree, and Hash for an index that serves only equality.
 	Ordered, Hash bool
+	// Only a Reader of PostgreSQL sets IndexDetails.
+	IndexDetails
 
 	// Only Read sets these. Parts identifies each key, and Variant all else in which two indexes can differ.
 	Parts   []string
@@ -102,6 +116,10 @@ type Key struct {
 	Descending bool
 	// Pattern is true if PostgreSQL can use the key for LIKE.
 	Pattern bool
+	// NullsReversed is true for NULLS FIRST in ascending order, and for NULLS LAST in descending order.
+	NullsReversed bool
+	// Prefix is the number of characters that MySQL indexes, or 0 for all.
+	Prefix int
 }
 
 // String returns the key for display.
@@ -112,10 +130,23 @@ func (k Key) String() string {
 	} else if text == "" {
 		text = k.Expression
 	}
-	if k.Descending {
-		text += " DESC"
+	if k.Prefix > 0 {
+		text += "(" + strconv.Itoa(k.Prefix) + ")"
 	}
-	return text
+	return text + k.Order()
+}
+
+// Order returns the words that follow the key in SQL if it is not in the default order, with a leading space.
+func (k Key) Order() string {
+	switch {
+	case k.Descending && k.NullsReversed:
+		return " DESC NULLS LAST"
+	case k.Descending:
+		return " DESC"
+	case k.NullsReversed:
+		return " NULLS FIRST"
+	}
+	return ""
 }
 
 // Column finds a column. It ignores letter case if no name matches exactly. t may be nil.

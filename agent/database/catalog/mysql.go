@@ -26,7 +26,7 @@ WHERE database_name = ? AND table_name = ?`
 )
 
 var mysqlClasses = map[string]Class{
-	"tinyint": Flag, "bit": Flag, "enum": Flag, "set": Flag, "char": Text, "varchar": Text,
+	"tinyint": Flag, "bit": Flag, "enum": Flag, "set": Flag, "char": Text, "varchar": Text, "binary": Text, "varbinary": Text,
 	"tinytext": LongText, "text": LongText, "mediumtext": LongText, "longtext": LongText,
 	"tinyblob": LongText, "blob": LongText, "mediumblob": LongText, "longblob": LongText,
 	"json": Unordered, "geometry": Unordered, "point": Unordered, "polygon": Unordered, "vector": Unordered,
@@ -45,6 +45,14 @@ func (m MySQL) Find(names []string) ([]Name, error) {
 func (m MySQL) Table(name Name) (*Table, error) {
 	t, err := m.definition(name)
 	if t == nil {
+		return nil, err
+	}
+
+	t, err = m.WithLengths(t)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.readLimits(t); err != nil {
 		return nil, err
 	}
 
@@ -83,7 +91,7 @@ func (m MySQL) definition(name Name) (*Table, error) {
 		return nil, err
 	}
 	for _, column := range columns {
-		t.Columns = append(t.Columns, Column{column.Name, mysqlClasses[column.Type]})
+		t.Columns = append(t.Columns, Column{Name: column.Name, Class: mysqlClasses[column.Type], Type: column.Type})
 	}
 
 	type keyRow struct {
