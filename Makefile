@@ -431,6 +431,12 @@ bench-plans: vm build ## plans and index advice for pgbench, sysbench, Django an
 	@$(SETUP) hypopg
 	go test -tags $(TAGS),drivers -count 1 -timeout 30m -v -run '^TestBenchPlans$$' ./cmd/test/drivers
 
+bench-advice: need-root ## index advice for hard statements, judged by real servers (RUN=PostgreSQL, MySQL or MariaDB); needs micromamba
+	@$(SETUP) vm
+	@$(SETUP) engines
+	@$(SETUP) hypopg
+	go test -tags $(TAGS),servers -count 1 -timeout 30m -v -run '^TestAdviceOn$(RUN)' ./agent/advisor/planner
+
 bench-pin: vm ## the estimated and the real duration of a NUMA migration, with 10 and 150 backends
 	go test -tags $(TAGS),kernel -timeout 30m -run '^$$' -bench '^BenchmarkEstimate$$' -benchtime 1x \
 	  -exec "$(CURDIR)/bin/vmtest -icount -hang 5m -timeout 30m -kernel $(KERNEL)" ./agent/resources/placement

@@ -1,8 +1,10 @@
 // Package indexadvice proposes indexes for a statement from its plan and the catalog.
 //
-// Candidates come from the comparisons, joins and orderings on the tables of which the plan reads many rows. One that an
-// existing index serves is dropped. A server with hypothetical indexes chooses among the rest by their costs; otherwise
-// the most promising one of each table is a suggestion. Nothing here talks to a server or creates an index.
+// Candidates come from the comparisons, joins and orderings on the tables of which the plan reads many rows. Each is
+// valid for the longest values that its columns allow, and one that an existing index serves is dropped. Measure finds
+// out how many rows each comparison selects, which gives the work that a candidate leaves. A server with hypothetical
+// indexes chooses among the candidates by their costs; otherwise the most promising one of each table is a suggestion.
+// Explain says where the search was incomplete. Nothing here talks to a server or creates an index.
 package indexadvice
 
 import (
@@ -30,7 +32,7 @@ const (
 	maxTables, maxPredicates = 64, 256
 )
 
-// Trial returns the cost of the statement's plan if some indexes existed.
+// Trial returns the cost of the statement's plan if some indexes existed. Their method is BTree or Hash.
 type Trial func([]Index) (cost float64, err error)
 
 // Advice is an index with its effect.
@@ -38,10 +40,13 @@ type Advice struct {
 	Index
 	Confirmed bool
 	// CostBefore and CostAfter are 0 without a Trial.
-	CostBefore, CostAfter float64
+	CostBefore float64
+	CostAfter  float64
+	// Saving is the estimated part of the statement's time that it saves. Those of one statement add up to at most 1.
+	Saving float64
 }
 
-// CheckSize returns an error for a query that gets no advice. Only Benefits may then be called.
+// CheckSize returns an error for a query that gets no advice. Only Benefits and SavingWith may then be called.
 func (q *Query) CheckSize() error {
 	if len(q.Structure.Tables) > maxTables || len(q.Structure.Predicates) > maxPredicates {
 		return fmt.Errorf("no index is searched for a statement with more than %d tables or %d comparisons", maxTables, maxPredicates)
@@ -53,8 +58,10 @@ func (q *Query) CheckSize() error {
 func (q *Query) Trials() int { return 1 + min(len(q.candidates()), maxCandidates) }
 
 // Suggest returns the most promising missing index for each table of which the plan reads many rows, and one for each
-// join that has none.
-func (q *Query) Suggest() []Advice { return q.suggest(func(candidate) bool { return true }) }
+// join and foreign key that has none.
+func (q *Query) Suggest() []Advice {
+	return q.complete(q.suggest(func(candidate) bool { return true }))
+}
 
 func (q *Query) suggest(allowed func(candidate) bool) (all []Advice) {
 	var chosen []candidate
@@ -63,43 +70,79 @@ func (q *Query) suggest(allowed func(candidate) bool) (all []Advice) {
 			chosen = append(chosen, c)
 		}
 	}
+
 	for _, c := range append(chosen, q.unindexedJoins()...) {
-		for _, x := range c.missing().indexes {
-			serves := func(a Advice) bool { return a.Table.Name == x.Table.Name && x.isServedBy(a.Keys) }
-			if allowed(c) && !slices.ContainsFunc(all, serves) {
-				all = append(all, Advice{Index: x})
-			}
+		if allowed(c) {
+			all = appendAdvice(all, c)
 		}
 	}
 	return all
 }
 
-// mostLikely can return indexes that exist, because a worse one would not help either.
-func (q *Query) mostLikely(r *Read) (candidate, bool) {
-	primary := r.Table.PrimaryKey()
-	for _, c := range q.candidatesFor(r) {
-		// An order on the primary key, or a join that the server starts here, says nothing about how else the table is filtered.
-		byPrimary := len(primary) > 0 && sameColumn(c.indexes[0].Keys[0], primary[0])
-		incidental := byPrimary || c.joined && r.Full && !r.isRescanned()
-		if c.likely && (!incidental || len(c.missing().indexes) > 0) {
-			return c, true
+func appendAdvice(all []Advice, c candidate) []Advice {
+	missing := c.missing().indexes
+	for _, x := range missing {
+		if !slices.ContainsFunc(all, func(a Advice) bool { return a.Serves(x) }) {
+			all = append(all, Advice{Index: x, Saving: c.saving / float64(len(missing))})
 		}
 	}
-	return candidate{}, false
+	return all
+}
+
+// complete adds the indexes of foreign keys, which no plan shows, and limits the sum of the savings.
+func (q *Query) complete(all []Advice) []Advice {
+	for _, c := range q.unindexedForeignKeys() {
+		all = appendAdvice(all, c)
+	}
+
+	var total float64
+	for _, a := range all {
+		total += a.Saving
+	}
+	for i := range all {
+		all[i].Saving /= max(1, total)
+	}
+	return all
 }
 
 // Confirm lets the server choose among the candidates.
 func (q *Query) Confirm(trial Trial) ([]Advice, error) {
-	candidates := q.candidates()
+	// The first trial has no index.
+	var before float64
+	var used []Index
+	advice, err := q.choose(func(indexes []Index) (float64, error) {
+		cost, err := trial(indexes)
+		if len(indexes) == 0 {
+			before = cost
+		} else if cost < before {
+			used = append(used, indexes...)
+		}
+		return cost, err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	if len(advice) == 0 {
+		advice = q.suggest(func(c candidate) bool { return q.isMisjudged(c, slices.ContainsFunc(used, c.indexes[0].equals)) })
+	}
+	return q.complete(advice), nil
+}
+
+// choose returns the indexes that lower the plan's cost most, if they save enough together.
+func (q *Query) choose(trial Trial) ([]Advice, error) {
+	candidates := slices.DeleteFunc(q.candidates(), func(c candidate) bool { return !q.isTestable(c) })
 	if len(candidates) == 0 {
 		return nil, nil
 	}
 	candidates = candidates[:min(len(candidates), maxCandidates)]
 	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(len(a.indexes[0].Keys), len(b.indexes[0].Keys)) })
+
 	before, err := trial(nil)
 	if err != nil {
 		return nil, err
 	}
+
 	var advice []Advice
 	var chosen []Index
 	current := before
@@ -111,78 +154,105 @@ func (q *Query) Confirm(trial Trial) ([]Advice, error) {
 		if current-cost < minSaving*before {
 			break
 		}
-		indexes := candidates[best].indexes
-		var rows int64
-		for _, x := range indexes {
-			rows += x.Table.LikelyRows()
+
+		confirmed := round == 0 && cost <= confirmedCost*before && q.canConfirm(best)
+		for _, x := range best.indexes {
+			advice = append(advice, Advice{
+				Index:      x,
+				Confirmed:  confirmed,
+				CostBefore: current,
+				CostAfter:  cost,
+				Saving:     (current - cost) / before / float64(len(best.indexes)),
+			})
 		}
-		confirmed := round == 0 && cost <= confirmedCost*before && rows >= confirmedRows
-		for _, x := range indexes {
-			advice = append(advice, Advice{x, confirmed, current, cost})
-		}
-		chosen, current = append(chosen, indexes...), cost
+		chosen = append(chosen, best.indexes...)
+		current = cost
 	}
+
 	if current > suggestedCost*before {
-		return q.suggest(q.isMisjudged), nil
+		return nil, nil
 	}
 	return advice, nil
 }
 
-// isMisjudged reports whether the server can reject a candidate only because it has to guess its rows.
-func (q *Query) isMisjudged(c candidate) bool {
-	if q.Dialect != TiDB {
-		return q.Generic && c.ranged // without its bounds, a range counts as a third of the table
+// isTestable reports whether a trial can tell the effect of a candidate.
+func (q *Query) isTestable(c candidate) bool {
+	if slices.ContainsFunc(c.indexes, func(x Index) bool { return x.Method == Trigram || x.Method == Containment }) {
+		return false
 	}
-	// A hypothetical index has at least a thousandth of the table for each value, and a fortieth for a range.
-	return slices.ContainsFunc(q.Reads, func(r Read) bool {
-		return r.Table == c.indexes[0].Table && r.Full && r.Returned <= tidbSelectivity*r.Examined && len(r.Predicates) > 0
-	})
+	// Without a value, PostgreSQL assumes that all are equally common.
+	return q.Dialect != Postgres || !q.Generic || q.isSteady(c) || c.likely
 }
 
-func cheapest(trial Trial, chosen []Index, candidates []candidate) (best int, lowest float64, _ error) {
-	for i, c := range candidates {
-		cost, err := trial(slices.Concat(chosen, c.indexes))
-		if err != nil {
-			return 0, 0, err
+// canConfirm reports whether a trial has compared the plans that calls have without and with the indexes.
+func (q *Query) canConfirm(c candidate) bool {
+	var rows int64
+	for _, x := range c.indexes {
+		if x.Method == Radix {
+			return false
 		}
-		wider := len(c.indexes[0].Keys) > len(candidates[best].indexes[0].Keys)
-		if i == 0 || cost < widerCost*lowest || cost < lowest && !wider {
-			best, lowest = i, cost
+		rows += x.Table.LikelyRows()
+	}
+	return rows >= confirmedRows && q.isPlanOfCalls() && (q.Dialect != Postgres || !q.Generic || q.isSteady(c))
+}
+
+// isMisjudged reports whether the server can reject a candidate only because it has to guess its rows.
+// isUsed is true if the candidate has lowered the cost at all.
+func (q *Query) isMisjudged(c candidate, isUsed bool) bool {
+	r := c.read
+	if q.Dialect == TiDB {
+		// A hypothetical index has at least a thousandth of the table for each value, and a fortieth for a range.
+		return r.Full && r.Returned <= tidbSelectivity*r.Examined && len(r.Predicates) > 0
+	}
+
+	// The server expects a scan in the order of an index to find its first rows soon.
+	expectsEarlyEnd := r.Full && r.Index != "" && !c.joined && (isUsed || q.Generic)
+	lacksValues := q.Generic && !c.joined && (q.Structure.Optional || !q.isSteady(c))
+	return !q.isTestable(c) || expectsEarlyEnd || lacksValues
+}
+
+func cheapest(trial Trial, chosen []Index, candidates []candidate) (best candidate, lowest float64, _ error) {
+	for i, c := range candidates {
+		// HypoPG has no SP-GiST.
+		indexes := slices.Concat(chosen, c.indexes)
+		for j, x := range indexes {
+			if x.Method == Radix {
+				indexes[j].Method = BTree
+			}
+		}
+
+		cost, err := trial(indexes)
+		if err != nil {
+			return candidate{}, 0, err
+		}
+		if i == 0 || cost < widerCost*lowest || cost < lowest && len(c.indexes[0].Keys) <= len(best.indexes[0].Keys) {
+			best = c
+			lowest = cost
 		}
 	}
 	return best, lowest, nil
 }
 
 // Benefits reports whether the query could use an index where its plan now reads many rows.
-func (q *Query) Benefits(from Index) bool {
-	if q.CheckSize() != nil {
-		return false
-	}
-	for _, c := range q.candidates() {
-		if slices.ContainsFunc(c.indexes, func(x Index) bool { return x.Table.Name == from.Table.Name && x.isServedBy(from.Keys) }) {
-			return true
-		}
-	}
-	return false
-}
+func (q *Query) Benefits(from Index) bool { return q.SavingWith(from) > 0 }
 
-// Unused explains the full scans for which an index exists.
-func (q *Query) Unused() (notes []string) {
-	for _, r := range q.expensive() {
-		c, ok := q.mostLikely(r)
-		if !ok || !r.Full || len(c.missing().indexes) > 0 {
-			continue
-		}
-		index := c.indexes[0].existing()
-		if index.Name == r.Index { // it reads the rows in this order
-			continue
-		}
-		note := "index %s of %s fits the statement, but the plan does not search it: check that it is visible, that the " +
-			"statistics are current, and that the values have the columns' types and select few rows"
-		if index.Invalid {
-			note = "index %s of %s fits the statement, but is invalid: unless it is still being built, run REINDEX INDEX CONCURRENTLY"
-		}
-		notes = append(notes, fmt.Sprintf(note, index.Name, r.Table.Table))
+// SavingWith estimates the part of the statement's time that any index would save.
+func (q *Query) SavingWith(x Index) (saving float64) {
+	if q.CheckSize() != nil {
+		return 0
 	}
-	return slices.Compact(notes)
+
+	for _, c := range append(q.candidates(), q.unindexedForeignKeys()...) {
+		if slices.ContainsFunc(c.indexes, x.Serves) && (c.joined || len(c.indexes) > 1) {
+			saving = max(saving, c.saving/float64(len(c.indexes)))
+		}
+	}
+
+	for _, r := range q.expensive() {
+		if r.Table.Name == x.Table.Name && !q.isTooFast(r) && q.partialIndexInUse(r) == nil {
+			filters := q.filters(r)
+			saving = max(saving, q.saving(r, filters, q.workWith(r, x, filters)))
+		}
+	}
+	return saving
 }

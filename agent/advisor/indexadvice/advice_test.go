@@ -1,8 +1,10 @@
 package indexadvice
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -28,13 +30,17 @@ func scanOf(t *testing.T, conditions string, rows int64, indexes ...catalog.Inde
 		Name: catalog.Name{Schema: "s", Table: "t"}, Rows: rows, Indexes: indexes,
 		Columns: []catalog.Column{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "f", Class: catalog.Flag}},
 	}
-	return &Query{Structure: s.Query.Structure(), Reads: []Read{{Table: table, Alias: "t", Full: true, Examined: float64(rows)}}}
+	return &Query{
+		Structure: s.Query.Structure(),
+		Result:    s.Query.Result(),
+		Reads:     []Read{{Table: table, Alias: "t", Full: true, Examined: float64(rows)}},
+	}
 }
 
-func keysOf(advice []Advice) string {
+func advisedKeys(advice []Advice) string {
 	var all []string
 	for _, a := range advice {
-		all = append(all, strings.ReplaceAll(Postgres.keys(a.Index), `"`, ""))
+		all = append(all, strings.ReplaceAll("("+strings.Join(Postgres.Describe(a.Index).Keys, ", ")+")", `"`, ""))
 	}
 	return strings.Join(all, " ")
 }
@@ -62,12 +68,12 @@ func TestSuggestions(t *testing.T) {
 		{"where f = true", catalog.Index{}, ""},
 		{"order by a", catalog.Index{}, ""},
 	} {
-		assert.Equal(t, c.want, keysOf(scanOf(t, c.conditions, 1e5, c.existing).Suggest()), "%s with %v", c.conditions, c.existing)
+		assert.Equal(t, c.want, advisedKeys(scanOf(t, c.conditions, 1e5, c.existing).Suggest()), "%s with %v", c.conditions, c.existing)
 	}
-	assert.Regexp(t, "invalid", scanOf(t, "where a = 1", 1e5, invalid).Unused())
+	assert.Regexp(t, "invalid", scanOf(t, "where a = 1", 1e5, invalid).Explain(nil).Notes)
 	ordered := scanOf(t, "order by a limit 1", 1e5, btree("a"))
 	ordered.Reads[0].Index = "old"
-	assert.Empty(t, ordered.Unused(), "the plan uses the index")
+	assert.Empty(t, ordered.Explain(nil).Notes, "the plan uses the index")
 }
 
 func TestSuggestionsForJoins(t *testing.T) {
@@ -109,7 +115,7 @@ func TestSuggestionsForJoins(t *testing.T) {
 			other.Table = name
 			q.Reads = append(q.Reads, Read{Table: other, Alias: name, Examined: 1})
 		}
-		assert.Equal(t, c.want, keysOf(q.Suggest()), name)
+		assert.Equal(t, c.want, advisedKeys(q.Suggest()), name)
 	}
 }
 
@@ -129,7 +135,97 @@ func TestOnlyALargeSavingIsConfirmed(t *testing.T) {
 			return 1000, nil
 		})
 		require.NoError(t, err)
-		require.Equal(t, c.want, keysOf(advice))
+		require.Equal(t, c.want, advisedKeys(advice))
 		require.Equal(t, c.confirmed, len(advice) > 0 && advice[0].Confirmed, "%+v", c)
+	}
+}
+
+func TestNoValueOfAColumnBreaksAnIndex(t *testing.T) {
+	text := func(name string, characters int) catalog.Column {
+		return catalog.Column{Name: name, Class: catalog.Text, Characters: characters, Bytes: 4 * characters}
+	}
+	columns := []catalog.Column{
+		text("short", 100), text("medium", 600), text("other", 600), text("long", 4000), {Name: "number"},
+		{Name: "blob", Class: catalog.LongText, Bytes: 65535},
+		{Name: "unlimited", Class: catalog.Text, Bytes: catalog.Unlimited},
+		{Name: "indexed", Class: catalog.Text, Bytes: catalog.Unlimited},
+	}
+
+	for _, c := range []struct {
+		dialect Dialect
+		details catalog.Details
+		keys    string
+		want    string
+	}{
+		{dialect: Postgres, keys: "medium number", want: "medium number"},
+		{dialect: Postgres, keys: "medium short"},
+		{dialect: Postgres, keys: "long"},
+		{dialect: Postgres, keys: "number unlimited"},
+		{dialect: Postgres, keys: "number indexed", want: "number indexed"},
+		{dialect: MySQL, keys: "medium short", want: "medium short"},
+		{dialect: MySQL, keys: "medium other short", want: "medium(191) other(191) short"},
+		{dialect: TiDB, keys: "long blob", want: "long(191) blob(191)"},
+		{dialect: MySQL, details: catalog.Details{MaxPartBytes: 767}, keys: "medium short", want: "medium(191) short"},
+		{dialect: MariaDB, details: catalog.Details{MaxKeyBytes: 768}, keys: "blob short", want: "blob(95) short(95)"},
+		{dialect: MySQL, details: catalog.Details{BlockingEngine: "MyISAM"}, keys: "number"},
+	} {
+		table := &catalog.Table{Columns: columns, Indexes: []catalog.Index{btree("indexed")}, Details: c.details}
+		x, ok := c.dialect.BTree(table, btree(c.keys).Keys, 0)
+
+		var keys []string
+		for _, k := range x.Keys {
+			keys = append(keys, k.String())
+		}
+		if assert.Equal(t, c.want != "", ok, "%+v", c) && ok {
+			assert.Equal(t, c.want, strings.Join(keys, " "))
+		}
+	}
+
+	old := &catalog.Table{Columns: columns, Details: catalog.Details{IgnoresDescending: true}}
+	_, ok := MySQL.BTree(old, []catalog.Key{{Column: "number"}, {Column: "short", Descending: true}}, 0)
+	assert.False(t, ok, "MySQL 5.7 would ignore the direction")
+}
+
+func TestAdviceFollowsTheValuesOfTheCalls(t *testing.T) {
+	for name, c := range map[string]struct {
+		conditions string
+		share      float64
+		usage      Usage
+		want       string
+		confirmed  bool
+		gap        bool
+	}{
+		"rare literal":          {conditions: "where f = true", share: 0.001, want: "(f)", confirmed: true},
+		"common literal":        {conditions: "where a = 1", share: 0.95},
+		"evenly spread values":  {conditions: "where a = $1", share: 0.001, want: "(a)", confirmed: true},
+		"skewed values":         {conditions: "where a = $1", share: 0.9, gap: true},
+		"calls with few rows":   {conditions: "where a = $1", share: 0.9, usage: Usage{Rows: new(3.0)}, want: "(a)"},
+		"calls with many rows":  {conditions: "where a = $1", share: 0.9, usage: Usage{Rows: new(9e4)}},
+		"rows after a function": {conditions: "where a = $1 and g(b)", share: 0.9, usage: Usage{Rows: new(3.0)}, gap: true},
+		"rows up to a limit":    {conditions: "where a = $1 limit 3", share: 0.9, usage: Usage{Rows: new(3.0), Mean: 50 * time.Microsecond}, gap: true},
+		"calls too fast":        {conditions: "where a = $1", share: 0.001, usage: Usage{Mean: 50 * time.Microsecond}, gap: true},
+	} {
+		q := scanOf(t, c.conditions, 1e5)
+		q.Generic = strings.Contains(c.conditions, "$")
+		q.Usage = c.usage
+		require.NoError(t, q.Measure(func(_ *catalog.Table, questions []Question) ([]float64, error) {
+			return slices.Repeat([]float64{c.share}, len(questions)), nil
+		}))
+
+		advice := q.Suggest()
+		assert.Equal(t, c.want, advisedKeys(advice), name)
+		assert.Equal(t, c.gap, len(q.Explain(advice).Gaps) > 0, name)
+		if len(advice) > 0 {
+			assert.InDelta(t, 1, advice[0].Saving, 0.05, name)
+			assert.InDelta(t, advice[0].Saving, q.SavingWith(advice[0].Index), 0.001, name)
+		}
+
+		if q.Generic || c.want != "" {
+			// A generic plan takes any value for a rare one.
+			advice, err := q.Confirm(func(indexes []Index) (float64, error) { return 1000 / float64(1+99*len(indexes)), nil })
+			require.NoError(t, err)
+			assert.Equal(t, c.want, advisedKeys(advice), name)
+			assert.Equal(t, c.confirmed, len(advice) > 0 && advice[0].Confirmed, name)
+		}
 	}
 }

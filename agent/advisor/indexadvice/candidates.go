@@ -1,276 +1,325 @@
 package indexadvice
 
 import (
-	"cmp"
 	"slices"
-	"strings"
-	"sync"
 
 	"github.com/mooring-dev/mooring/agent/database/catalog"
-	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 )
 
 const (
-	// minExamined is the number of rows below which a scan is about as fast as a round trip.
-	minExamined = 1000
-	// minRepeated is the same for the rows of all runs of an operator inside a loop.
-	minRepeated = 10000
-	// An index does not pay if a scan returns more than this share of the table.
-	maxSelectivity = 0.2
-	maxKeys        = 4
+	maxKeys = 4
+	// maxHashDuplicates is the number of rows with one value that fit on a page of a hash index.
+	maxHashDuplicates = 300
+	// joinSaving is the part of a Read's work that an index for a join is assumed to save.
+	joinSaving = 0.9
 )
 
-// Read is an operator of a plan that reads a table.
-type Read struct {
-	Table *catalog.Table
-	Alias string
-	// Index is the name of the index that it uses, or "".
-	Index string
-	// Full is true if it reads a whole table or index.
-	Full bool
-	// Examined is the estimate of rows that it reads, and Returned of those that pass its conditions, or 0 if unknown.
-	Examined, Returned float64
-	// Runs is how often a join or a subquery repeats it, or 0 if unknown. The other counts are for one run.
-	Runs float64
-	// Predicates are its conditions as the server has rewritten them. They include those of views.
-	Predicates []sqlshape.Predicate
+// candidate has indexes that help only together, as those for the alternatives of an OR do.
+type candidate struct {
+	indexes []Index
+	// read is nil for a foreign key.
+	read *Read
+	// work is that of one run of the Read with the indexes. It is unknown for a join.
+	work float64
+	// saving is the estimated part of the statement's time that they save.
+	saving float64
+	// likely is true if it is worth a suggestion on a server without hypothetical indexes.
+	likely bool
+	// joined is true if it finds rows for those of another table.
+	joined bool
 }
 
-// Query is a statement with its plan.
-type Query struct {
-	Dialect   Dialect
-	Structure sqlshape.Structure
-	Reads     []Read
-	// Generic is true if the plan was made without values, so that its estimates for ranges mean nothing.
-	Generic bool
-
-	// owners caches the results of resolve.
-	owners sync.Map
+// builder collects the candidates of one Read.
+type builder struct {
+	*Query
+	read    *Read
+	filters []filter
+	all     []candidate
 }
 
-// usage lists the keys by which a query could find the rows of one Read.
-type usage struct {
-	equal, ranges, joins, alternatives []catalog.Key
-	firsts                             [][]catalog.Key
-}
+// candidatesFor returns the indexes that could serve a Read, the most promising first. Some may exist.
+func (q *Query) candidatesFor(r *Read) []candidate {
+	if q.isTooFast(r) || q.partialIndexInUse(r) != nil {
+		return nil
+	}
 
-// isRescanned reports whether the whole table is read for each row of another.
-func (r *Read) isRescanned() bool { return r.Full && r.Runs > 1 }
+	b := builder{Query: q, read: r, filters: q.filters(r)}
+	if !r.Full && r.Runs <= 1 && q.work(r, b.filters) < minExamined {
+		return nil
+	}
 
-func (r *Read) allExamined() float64 { return r.Examined * max(1, r.Runs) }
+	// Columns with few values come last, so that other statements can use the index too.
+	values := b.keys(func(f filter) bool { return f.narrows() && f.search == exact && !isFlag(r.Table, f.key) })
+	equal := appendNew(values, b.keys(func(f filter) bool { return f.narrows() && f.search == exact })...)
+	single := b.keys(func(f filter) bool { return f.narrows() && f.search == exact && f.isSingle() })
+	single = slices.DeleteFunc(slices.Clone(equal), func(k catalog.Key) bool { return !containsAll(single, []catalog.Key{k}) })
 
-// isNamedBy reports whether a name in the statement can stand for the table.
-func (r *Read) isNamedBy(t sqlshape.Table) bool {
-	return (strings.EqualFold(t.Name, r.Table.Table) || t.Name == r.Table.Parent) &&
-		(t.Schema == "" || strings.EqualFold(t.Schema, r.Table.Schema) || t.Name == r.Table.Parent)
-}
+	driven := q.drivenJoins(r)
+	for _, keys := range driven {
+		likely := len(values) == 0 || r.isRescanned() || q.startsFromIndex(r)
+		b.addJoin(likely && r.isCostly(), keys, equal)
+	}
+	for _, order := range q.orders(r) {
+		b.addOrder(len(single) > 0 || len(driven) == 0, single, order, equal)
+	}
 
-func (q *Query) hasColumn(t sqlshape.Table, column string) bool {
-	return slices.ContainsFunc(q.Reads, func(r Read) bool {
-		if !r.isNamedBy(t) {
-			return false
+	ranges := b.ranges()
+	for _, key := range ranges {
+		b.addBTree(true, equal, key)
+	}
+	b.addBTree(true, equal)
+	for _, f := range b.filters {
+		if x, ok := b.indexFor(f); ok && f.narrows() && (x.Method != BTree || x.OnlyNulls) {
+			b.add(true, x)
 		}
-		_, ok := r.Table.Column(column)
-		return ok
+	}
+	b.addAlternatives()
+
+	// Only a server with hypothetical indexes chooses one of these.
+	joins := b.keys(func(f filter) bool { return f.search == joined && !f.alternative })
+	for _, key := range slices.Concat(b.keys(func(f filter) bool { return f.narrows() && f.search == exact }), joins) {
+		b.addBTree(false, []catalog.Key{key})
+	}
+	for _, key := range ranges {
+		b.addBTree(false, nil, key)
+	}
+	for _, order := range q.orders(r) {
+		b.addBTree(false, nil, order...)
+	}
+	return b.all
+}
+
+// keys returns those of the wanted filters that a B-tree can hold.
+func (b *builder) keys(wanted func(filter) bool) []catalog.Key {
+	return slices.DeleteFunc(keysOf(b.filters, wanted), func(k catalog.Key) bool {
+		_, fits := b.Dialect.BTree(b.read.Table, []catalog.Key{k}, 1)
+		return !fits
 	})
 }
 
-// resolve returns the table of a column of the statement.
-func (q *Query) resolve(c sqlshape.Column) (sqlshape.Table, bool) {
-	owner, cached := q.owners.Load(c)
-	if !cached {
-		owner, _ = q.Structure.Resolve(c, q.hasColumn)
-		q.owners.Store(c, owner)
-	}
-	table := owner.(sqlshape.Table)
-	return table, table.Name != ""
-}
-
-// owns reports whether a column of the statement belongs to a Read.
-func (q *Query) owns(r *Read, c sqlshape.Column) bool {
-	table, ok := q.resolve(c)
-	if !ok || !r.isNamedBy(table) {
-		return false
-	}
-	// Servers rename an alias that occurs twice, and those of partitions.
-	return strings.EqualFold(table.Alias, r.Alias) ||
-		!slices.ContainsFunc(q.Structure.Tables, func(t sqlshape.Table) bool { return strings.EqualFold(t.Alias, r.Alias) })
-}
-
-func (q *Query) keyOf(r *Read, c sqlshape.Column) (catalog.Key, bool) {
-	column, ok := r.Table.Column(c.Name)
-	return catalog.Key{Column: column.Name, Function: c.Function}, ok && q.Dialect.indexes(column, c.Function)
-}
-
-func isFlag(t *catalog.Table, k catalog.Key) bool {
-	column, _ := t.Column(k.Column)
-	return column.Class == catalog.Flag
-}
-
-func (q *Query) usageOf(r *Read) (u usage) {
-	add := func(p sqlshape.Predicate) {
-		key, ok := q.keyOf(r, p.Column)
-		list := &u.ranges
-		key.Pattern = p.Operator == sqlshape.Prefix && q.Dialect == Postgres
-		switch {
-		case !ok, p.Operator == sqlshape.Substring, p.Alternative && p.Operator == sqlshape.Join:
-			return
-		case p.Alternative:
-			list = &u.alternatives
-		case p.Operator == sqlshape.Join:
-			list = &u.joins
-		case p.Operator.IsExact():
-			list = &u.equal
-		}
-		*list = appendNew(*list, key)
-	}
-	for _, p := range q.Structure.Predicates {
-		if p.Operator == sqlshape.Join && !q.owns(r, p.Column) {
-			p.Column, p.Other = p.Other, p.Column
-		}
-		if q.owns(r, p.Column) {
-			add(p)
-		}
-	}
-	for _, p := range r.Predicates {
-		if c := p.Column; c.Qualifier == "" || strings.EqualFold(c.Qualifier, r.Alias) {
-			add(p)
-		}
-	}
-	for _, order := range q.Structure.Firsts {
-		var keys []catalog.Key
-		for _, c := range order {
-			key, ok := q.keyOf(r, c.Column)
-			if !ok || !q.owns(r, c.Column) {
-				break
-			}
-			key.Descending = c.Descending != order[0].Descending // a B-tree can be read in both directions
-			keys = append(keys, key)
-		}
-		if len(keys) == len(order) {
-			u.firsts = append(u.firsts, keys)
-		}
-	}
-	return u
-}
-
-func appendNew(keys []catalog.Key, more ...catalog.Key) []catalog.Key {
-	keys = slices.Clip(keys)
-	for _, k := range more {
-		if !slices.ContainsFunc(keys, func(x catalog.Key) bool { return sameColumn(x, k) }) {
-			keys = append(keys, k)
+// ranges returns the keys that a B-tree can search from one value to another.
+func (b *builder) ranges() (keys []catalog.Key) {
+	for _, f := range b.filters {
+		x, ok := b.indexFor(f)
+		if ok && f.narrows() && f.search != exact && x.Method == BTree {
+			keys = appendNew(keys, x.Keys[0])
 		}
 	}
 	return keys
 }
 
-func sameColumn(a, b catalog.Key) bool { return a.Column == b.Column && a.Function == b.Function }
-
-// candidate has indexes that help only together: those of partitions, or of the alternatives of an OR.
-type candidate struct {
-	indexes []Index
-	// likely is true if it is worth a suggestion on a server without hypothetical indexes.
-	likely bool
-	// ranged is true if it is for a range of values alone.
-	ranged bool
-	// joined is true if it finds rows for those of another table.
-	joined bool
+// fitting returns a B-tree on the keys. If they are too long together, it leaves out the last of the equal ones.
+func (b *builder) fitting(equal []catalog.Key, rest ...catalog.Key) (Index, bool) {
+	for n := min(len(equal), maxKeys); n >= 0; n-- {
+		keys := appendNew(equal[:n], rest...)
+		if x, ok := b.Dialect.BTree(b.read.Table, keys[:min(len(keys), maxKeys)], n); ok {
+			return x, true
+		}
+	}
+	return Index{}, false
 }
 
-// candidatesFor returns the indexes that could serve a Read, the most promising first. Some may exist.
-func (q *Query) candidatesFor(r *Read) (all []candidate) {
-	u := q.usageOf(r)
-	add := func(likely bool, equal []catalog.Key, rest ...catalog.Key) {
-		equal = equal[:min(len(equal), maxKeys)]
-		keys := appendNew(equal, rest...)
-		if x := q.Dialect.index(r.Table, keys[:min(len(keys), maxKeys)], len(equal)); len(x.Keys) > 0 {
-			all = append(all, candidate{indexes: []Index{x}, likely: likely})
-		}
+func (b *builder) addBTree(eligible bool, equal []catalog.Key, rest ...catalog.Key) {
+	if x, ok := b.fitting(equal, rest...); ok {
+		b.add(eligible, x)
 	}
-	// Columns with few values come last, so that other statements can use the index too.
-	values := slices.DeleteFunc(slices.Clone(u.equal), func(k catalog.Key) bool { return isFlag(r.Table, k) })
-	equal := appendNew(values, u.equal...)
-	selective := r.Returned <= maxSelectivity*float64(r.Table.LikelyRows())
+}
 
-	driven := q.drivenJoins(r)
-	for _, keys := range driven {
-		add(len(values) == 0 || r.isRescanned() || q.startsFromIndex(r), appendNew(keys, equal...))
-		all[len(all)-1].joined = true
+// addOrder ends the index with the columns that have lists of values, so that it rejects rows without fetching them.
+func (b *builder) addOrder(eligible bool, single, order, equal []catalog.Key) {
+	keys := appendNew(appendNew(single, order...), equal...)
+	x, ok := b.Dialect.BTree(b.read.Table, keys, len(single))
+	if ok && len(keys) <= maxKeys && b.Dialect == Postgres {
+		b.add(eligible, x)
+		return
 	}
-	for _, order := range u.firsts {
-		add(len(equal) > 0 || len(driven) == 0, equal, order...)
+	b.addBTree(eligible, single, order...)
+}
+
+func (b *builder) add(eligible bool, x Index) {
+	b.addWithWork(eligible, b.workWith(b.read, x, b.filters), x)
+}
+
+func (b *builder) addWithWork(eligible bool, work float64, indexes ...Index) {
+	saving := b.saving(b.read, b.filters, work)
+	share := saving
+	if b.read.isCostly() {
+		share /= b.weight(b.read)
 	}
-	for _, key := range u.ranges {
-		before := len(all)
-		add(selective || q.Generic, equal, key)
-		if len(all) > before {
-			all[before].ranged = true
-		}
+
+	isLong := b.work(b.read, b.filters) >= minExamined || b.read.Runs > 1
+	b.all = append(b.all, candidate{
+		indexes: indexes,
+		read:    b.read,
+		work:    work,
+		saving:  saving,
+		likely:  eligible && isLong && share >= 1-maxWork,
+	})
+}
+
+func (b *builder) addJoin(likely bool, keys, equal []catalog.Key) {
+	x, ok := b.joinIndex(b.read.Table, keys)
+	if !ok {
+		return
 	}
-	add(selective && len(values) > 0, equal)
+	if x.Method == BTree {
+		x, _ = b.fitting(appendNew(x.Keys, equal...))
+	}
+
+	b.all = append(b.all, candidate{
+		indexes: []Index{x},
+		read:    b.read,
+		saving:  joinSaving * b.weight(b.read),
+		likely:  likely,
+		joined:  true,
+	})
+}
+
+// addAlternatives adds an index for each branch of an OR. They help only if none is left out.
+func (b *builder) addAlternatives() {
 	var each []Index
-	for _, key := range u.alternatives {
-		each = append(each, q.Dialect.index(r.Table, []catalog.Key{key}, 1))
-	}
-	if len(each) > 0 && len(each) <= maxKeys {
-		flags := slices.ContainsFunc(u.alternatives, func(k catalog.Key) bool { return isFlag(r.Table, k) })
-		all = append(all, candidate{indexes: each, likely: selective && !flags})
-	}
-	for _, key := range slices.Concat(u.equal, u.joins) {
-		add(false, []catalog.Key{key})
-	}
-	for _, key := range u.ranges {
-		add(false, nil, key)
-	}
-	for _, order := range u.firsts {
-		add(false, nil, order...)
-	}
-	return all
-}
+	var share float64
+	complete := true
+	for _, f := range b.filters {
+		if !f.alternative || f.search == joined {
+			continue
+		}
 
-// expensive returns the Reads that an index could shorten, those with the most rows first.
-func (q *Query) expensive() (all []*Read) {
-	for i := range q.Reads {
-		r := &q.Reads[i]
-		rows := float64(r.Table.LikelyRows())
-		// Many short lookups can add up to much of a table.
-		repeated := r.allExamined() >= max(minRepeated, maxSelectivity*rows)
-		if rows >= minExamined && (repeated || r.Examined >= minExamined) {
-			all = append(all, r)
+		x, ok := b.indexFor(f)
+		if !ok {
+			complete = false
+			continue
+		}
+		own, _ := b.share(b.read, f)
+		share += own
+		if !slices.ContainsFunc(each, func(other Index) bool { return other.Serves(x) }) {
+			each = append(each, x)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *Read) int { return cmp.Compare(b.allExamined(), a.allExamined()) })
-	return all
+	if len(each) == 0 || len(each) > maxKeys {
+		return
+	}
+
+	if matches, ok := b.matches(b.read); ok {
+		share = max(share, matches)
+	}
+	b.addWithWork(complete, share*b.read.rows()*fetchWork, each...)
+}
+
+// indexFor returns an index of one key that serves a filter, and that no value of its column can break.
+func (b *builder) indexFor(f filter) (Index, bool) {
+	table := b.read.Table
+	column, _ := table.Column(f.key.Column)
+	isPlainText := slices.Contains([]string{"text", "varchar", ""}, column.Type) || f.key.Function != "" && column.Type != "collated"
+
+	key := f.key
+	key.Pattern = f.search == prefix && b.Dialect == Postgres
+	x, fits := b.Dialect.BTree(table, []catalog.Key{key}, 0)
+	if f.search == exact {
+		x.Equal = 1
+	}
+
+	switch f.search {
+	case exact:
+		if !fits && b.Dialect == Postgres {
+			return b.lookupOfLongValues(f, isPlainText)
+		}
+		return x, fits
+	case prefix:
+		if !fits && b.Dialect == Postgres {
+			x.Method = Radix
+			return x, isPlainText
+		}
+		return x, fits && (b.Dialect != Postgres || isPlainText || column.Type == "bpchar")
+	case ranged:
+		return x, fits
+	case unequal:
+		share, certain := b.share(b.read, f)
+		return x, fits && certain && share*fetchWork <= maxWork && b.serves(x, key, f)
+	case pattern, substring:
+		x.Method = Trigram
+		return x, table.TrigramSchema != "" && isPlainText
+	case contains:
+		x.Method = Containment
+		return x, slices.Contains([]string{"jsonb", "tsvector", "array"}, column.Type)
+	}
+	return x, false
+}
+
+// hashedTypes have a hash function in all versions of PostgreSQL.
+var hashedTypes = []string{"text", "varchar", "bpchar", "citext", "bytea", "collated"}
+
+// lookupOfLongValues returns an index of PostgreSQL for the equality of values that can be too long for a B-tree.
+func (b *builder) lookupOfLongValues(f filter, isPlainText bool) (Index, bool) {
+	x := Index{Table: b.read.Table, Keys: []catalog.Key{f.key}, Equal: 1}
+	column, _ := x.Table.Column(f.key.Column)
+	typical, known := b.read.shares[question{column: column.Name}]
+	isRare := known && typical*b.read.rows() <= maxHashDuplicates
+
+	switch {
+	case f.isNull():
+		x.OnlyNulls = true
+	case isRare && slices.Contains(hashedTypes, column.Type):
+		x.Method = Hash
+	case isPlainText:
+		x.Method = Radix
+	default:
+		return x, false
+	}
+	return x, true
 }
 
 // missing returns the candidate without the indexes that exist.
 func (c candidate) missing() candidate {
-	c.indexes = slices.DeleteFunc(slices.Clone(c.indexes), func(x Index) bool { return x.existing() != nil })
+	c.indexes = slices.DeleteFunc(slices.Clone(c.indexes), func(x Index) bool { return x.Existing() != nil })
 	return c
 }
 
-// candidates returns the missing indexes that could serve the query. Those of sibling partitions are one candidate.
+// candidates returns the missing indexes that could serve the plan.
 func (q *Query) candidates() (all []candidate) {
 	possible := q.unindexedJoins()
 	for _, r := range q.expensive() {
 		possible = append(possible, q.candidatesFor(r)...)
 	}
+
 	for _, c := range possible {
 		c = c.missing()
-		if len(c.indexes) == 0 {
-			continue
-		}
-
-		i := slices.IndexFunc(all, func(other candidate) bool {
-			return len(c.indexes) == 1 && other.indexes[0].isSibling(c.indexes[0]) && other.indexes[0].sameKeys(c.indexes[0]) &&
-				!slices.ContainsFunc(other.indexes, func(x Index) bool { return !x.sameKeys(c.indexes[0]) })
-		})
-		switch {
-		case i < 0:
+		isListed := slices.ContainsFunc(all, func(other candidate) bool { return slices.EqualFunc(other.indexes, c.indexes, Index.equals) })
+		if len(c.indexes) > 0 && !isListed {
 			all = append(all, c)
-		case !slices.ContainsFunc(all[i].indexes, c.indexes[0].equals):
-			all[i].indexes = append(all[i].indexes, c.indexes[0])
 		}
 	}
 	return all
+}
+
+// mostLikely can return indexes that exist, because a worse one would not help either.
+func (q *Query) mostLikely(r *Read) (best candidate, found bool) {
+	// Differences below this much work do not show.
+	const negligible = 100
+	primary := r.Table.PrimaryKey()
+	for _, c := range q.candidatesFor(r) {
+		// An order on the primary key, or a join that the server starts here, says nothing about how else the table is filtered.
+		byPrimary := len(primary) > 0 && sameColumn(c.indexes[0].Keys[0], primary[0])
+		incidental := byPrimary || c.joined && r.Full && !r.isRescanned()
+		if !c.likely || incidental && len(c.missing().indexes) == 0 {
+			continue
+		}
+
+		switch {
+		case !found, c.work+negligible < maxWork*(best.work+negligible):
+			best = c
+			found = true
+		case best.joined && !c.joined && !r.isRescanned() && q.findsFewRows(r, c):
+			best = c
+		}
+	}
+	return best, found
+}
+
+// findsFewRows reports whether a candidate is known to find so few rows that a join should start with them.
+func (q *Query) findsFewRows(r *Read, c candidate) bool {
+	const fewRows = 100
+	filters := q.filters(r)
+	isDoubtful := slices.ContainsFunc(filters, func(f filter) bool { return f.predicates[0].Outer && f.narrows() })
+	return r.shares != nil && !isDoubtful && q.isSteady(c) && c.work <= fewRows*fetchWork
 }

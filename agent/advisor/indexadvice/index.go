@@ -1,96 +1,156 @@
 package indexadvice
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
-	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
-	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
-// Dialect selects the syntax of DDL and what can be indexed.
-type Dialect uint8
+// Method is a kind of index. All but BTree are PostgreSQL's, have one key, and accept values of any length.
+type Method string
 
-// The dialects. MySQL includes MariaDB.
+// The methods.
 const (
-	Postgres Dialect = iota
-	MySQL
-	TiDB
+	BTree Method = ""
+	// Hash serves equality. It is slow to maintain if many rows have one value.
+	Hash Method = "hash"
+	// Radix is SP-GiST on a string. It serves equality and prefixes.
+	Radix Method = "radix"
+	// Trigram is GIN with pg_trgm. It serves any pattern.
+	Trigram Method = "trigram"
+	// Containment is GIN on a document or an array.
+	Containment Method = "containment"
 )
 
 // Index is a proposed index.
 type Index struct {
+	// Table stands for all of its partitions.
 	Table *catalog.Table
 	Keys  []catalog.Key
-	// equal is the number of leading keys that are compared for equality, so that their order does not matter.
-	equal int
+	// Equal is the number of leading keys that are compared for equality, so that their order does not matter.
+	Equal  int
+	Method Method
+	// OnlyNulls is true for a partial index of the rows in which its one key is NULL.
+	OnlyNulls bool
 }
 
-func (d Dialect) quote(parts ...string) string {
-	if d == Postgres {
-		return sqlshape.Quote(sqltext.PostgreSQL, parts...)
+func (x Index) equals(other Index) bool {
+	return x.Table.Name == other.Table.Name && x.Method == other.Method && x.OnlyNulls == other.OnlyNulls && slices.Equal(x.Keys, other.Keys)
+}
+
+// Serves reports whether x makes another proposed index unnecessary.
+func (x Index) Serves(other Index) bool {
+	if x.Table.Name != other.Table.Name || x.OnlyNulls != other.OnlyNulls {
+		return false
 	}
-	return sqlshape.Quote(sqltext.MySQL, parts...)
-}
-
-func (d Dialect) indexes(c catalog.Column, function string) bool {
-	return c.Class != catalog.Unordered && (function == "" || d == Postgres)
-}
-
-func (d Dialect) index(t *catalog.Table, keys []catalog.Key, equal int) Index {
-	// InnoDB ends each index with the primary key.
-	if primary := t.PrimaryKey(); d == MySQL && len(primary) == 1 && len(keys) > 1 {
-		if last := keys[len(keys)-1]; sameColumn(last, primary[0]) && !last.Descending {
-			keys = keys[:len(keys)-1]
-		}
+	if x.Method == BTree && other.Method == BTree {
+		return other.isServedByKeys(x.Keys)
 	}
-	return Index{t, keys, min(equal, len(keys))}
+
+	fits := x.Method == other.Method || x.Method == Radix && other.Method == Hash
+	return fits && sameColumn(x.Keys[0], other.Keys[0])
 }
 
-func (x Index) sameKeys(other Index) bool { return slices.Equal(x.Keys, other.Keys) }
+// Existing returns an index of the table that does the same job, or nil. It can be invalid or hidden.
+func (x Index) Existing() *catalog.Index {
+	if found := x.existingIn(x.Table); found != nil {
+		return found
+	}
 
-func (x Index) equals(other Index) bool { return x.Table.Name == other.Table.Name && x.sameKeys(other) }
-
-func (x Index) isSibling(other Index) bool {
-	return x.Table.Name == other.Table.Name || x.Table.Parent != "" && x.Table.Parent == other.Table.Parent
-}
-
-// existing returns an index of the table that does the same job, or nil. It can be invalid or hidden.
-func (x Index) existing() *catalog.Index {
-	for i := range x.Table.Indexes {
-		other := &x.Table.Indexes[i]
-		if other.Partial {
+	// Each partition can have an index of its own.
+	var found *catalog.Index
+	for i, p := range x.Table.Partitions {
+		if p.Partitioned {
 			continue
 		}
-		findsOneRow := other.Unique && containsAll(x.Keys[:x.equal], other.Keys)
-		if findsOneRow || (other.Ordered || other.Hash && x.equal == len(x.Keys)) && x.isServedBy(other.Keys) {
+		found = x.existingIn(&x.Table.Partitions[i])
+		if found == nil {
+			return nil
+		}
+	}
+	return found
+}
+
+func (x Index) existingIn(t *catalog.Table) *catalog.Index {
+	for i := range t.Indexes {
+		other := &t.Indexes[i]
+		// The index of a partitioned table is invalid until the remaining statements have run.
+		if !(other.Invalid && t.Partitioned) && x.isServedBy(other) {
 			return other
 		}
 	}
 	return nil
 }
 
-// isServedBy reports whether an index with the given keys makes x unnecessary.
-func (x Index) isServedBy(keys []catalog.Key) bool {
-	if len(keys) < len(x.Keys) || !containsAll(keys[:x.equal], x.Keys[:x.equal]) {
+func (x Index) isServedBy(other *catalog.Index) bool {
+	if len(other.Keys) == 0 {
 		return false
 	}
-	for i := x.equal; i < len(x.Keys); i++ {
-		reversed := keys[x.equal].Descending != x.Keys[x.equal].Descending
-		wanted, is := x.Keys[i], keys[i]
-		if !sameColumn(wanted, is) || wanted.Pattern && !is.Pattern || (wanted.Descending != is.Descending) != reversed {
+	if other.Partial {
+		return x.OnlyNulls && other.Name == Postgres.Describe(x).Name
+	}
+
+	first := x.Keys[0]
+	hasKey := slices.ContainsFunc(other.Keys, func(k catalog.Key) bool { return sameColumn(k, first) })
+	inverted := other.Method == "gin" || other.Method == "gist"
+	switch {
+	case x.Method == Trigram, x.Method == Containment:
+		return hasKey && inverted
+	case other.Method == "spgist":
+		return hasKey && len(x.Keys) == 1 && (x.Equal == 1 || first.Pattern)
+	case other.Unique && containsAll(x.Keys[:x.Equal], other.Keys): // it finds one row
+		return true
+	}
+	return (other.Ordered || other.Hash && x.Equal == len(x.Keys) && !x.OnlyNulls) && x.isServedByKeys(other.Keys)
+}
+
+// isServedByKeys reports whether a B-tree with the given keys makes x unnecessary.
+func (x Index) isServedByKeys(keys []catalog.Key) bool {
+	if len(keys) < len(x.Keys) {
+		return false
+	}
+
+	for _, wanted := range x.Keys[:x.Equal] {
+		if !slices.ContainsFunc(keys[:x.Equal], func(k catalog.Key) bool { return finds(k, wanted) }) {
+			return false
+		}
+	}
+
+	for i := x.Equal; i < len(x.Keys); i++ {
+		backward := keys[x.Equal].Descending != x.Keys[x.Equal].Descending
+		wanted := x.Keys[i]
+		sameOrder := (wanted.Descending != keys[i].Descending) == backward && wanted.NullsReversed == keys[i].NullsReversed
+		if !finds(keys[i], wanted) || !sameOrder {
 			return false
 		}
 	}
 	return true
 }
 
+// finds reports whether a key narrows a search as much as a wanted one.
+func finds(k, wanted catalog.Key) bool {
+	enough := longPrefix
+	if wanted.Prefix > 0 {
+		enough = wanted.Prefix
+	}
+	return sameColumn(k, wanted) && (k.Pattern || !wanted.Pattern) && (k.Prefix == 0 || k.Prefix >= enough)
+}
+
 func containsAll(keys, wanted []catalog.Key) bool {
 	return len(appendNew(keys, wanted...)) == len(keys)
 }
+
+func appendNew(keys []catalog.Key, more ...catalog.Key) []catalog.Key {
+	keys = slices.Clip(keys)
+	for _, k := range more {
+		if !slices.ContainsFunc(keys, func(x catalog.Key) bool { return sameColumn(x, k) }) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+func sameColumn(a, b catalog.Key) bool { return a.Column == b.Column && a.Function == b.Function }
 
 // Columns returns the columns of the keys.
 func (x Index) Columns() (columns []string) {
@@ -100,53 +160,29 @@ func (x Index) Columns() (columns []string) {
 	return columns
 }
 
-// name differs from those of the table's indexes.
-func (x Index) name() string {
-	const maxStem = 56 // of 64 characters
-	stem := state.Truncate(x.Table.Table+"_"+strings.Join(x.Columns(), "_"), maxStem, "") + "_idx"
-	name := stem
-	taken := func(other catalog.Index) bool { return strings.EqualFold(other.Name, name) }
-	for n := 1; slices.ContainsFunc(x.Table.Indexes, taken); n++ {
-		name = fmt.Sprint(stem, n)
-	}
-	return name
-}
+// Bytes estimates the size of the index. A string is assumed to take a third of the average row.
+func (x Index) Bytes() int64 {
+	const entryBytes, fillPercent, trigramBytes, pageBytes = 16, 90, 3, 16 << 10
+	rows := max(1, x.Table.LikelyRows())
+	longest := max(fixedBytes, x.Table.DataBytes/rows/3)
 
-// Definition returns the table and the keys as they follow ON.
-func (d Dialect) Definition(x Index) string { return d.table(x) + " " + d.keys(x) }
-
-func (d Dialect) table(x Index) string { return d.quote(x.Table.Schema, x.Table.Table) }
-
-func (d Dialect) keys(x Index) string {
-	// prefixLength fits InnoDB's oldest limit of 767 bytes.
-	const prefixLength = "(191)"
-	var parts []string
+	var width int64
 	for _, k := range x.Keys {
-		part := d.quote(k.Column)
-		if k.Function != "" {
-			part = k.Function + "(" + part + ")"
+		column, _ := x.Table.Column(k.Column)
+		if column.Bytes == catalog.Unlimited {
+			width += longest
+		} else {
+			width += min(longest, int64(keyBytes(column)))
 		}
-		if column, _ := x.Table.Column(k.Column); column.Class == catalog.LongText {
-			part += prefixLength
-		}
-		if k.Pattern {
-			part += " text_pattern_ops"
-		}
-		if k.Descending {
-			part += " DESC"
-		}
-		parts = append(parts, part)
 	}
-	return "(" + strings.Join(parts, ", ") + ")"
-}
 
-// DDL returns the statement that creates an index while writes continue. That of MySQL fails if it cannot.
-func (d Dialect) DDL(x Index) string {
-	switch d {
-	case Postgres: // without a name, a second run would create a second index
-		return "CREATE INDEX CONCURRENTLY " + d.quote(x.name()) + " ON " + d.Definition(x) + ";"
-	case MySQL:
-		return "ALTER TABLE " + d.table(x) + " ADD INDEX " + d.quote(x.name()) + " " + d.keys(x) + ", ALGORITHM=INPLACE, LOCK=NONE;"
+	switch {
+	case x.OnlyNulls:
+		rows = int64(float64(rows) * maxWork / fetchWork) // it is not advised for more
+	case x.Method == Hash:
+		width = fixedBytes
+	case x.Method == Trigram:
+		width *= trigramBytes
 	}
-	return "CREATE INDEX " + d.quote(x.name()) + " ON " + d.Definition(x) + ";"
+	return pageBytes + rows*(entryBytes+width)*100/fillPercent
 }

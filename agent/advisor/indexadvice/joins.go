@@ -42,7 +42,7 @@ func (q *Query) reachesFilter(t sqlshape.Table, seen map[sqlshape.Table]bool) bo
 	return slices.ContainsFunc(q.Structure.Predicates, func(p sqlshape.Predicate) bool {
 		own, _ := q.resolve(p.Column)
 		if p.Operator != sqlshape.Join {
-			return own == t && !p.Alternative && slices.ContainsFunc(q.Reads, func(r Read) bool {
+			return own == t && !p.Alternative && p.Operator != sqlshape.Other && p.Operator != sqlshape.Unequal && slices.ContainsFunc(q.Reads, func(r Read) bool {
 				key, ok := q.keyOf(&r, p.Column)
 				return ok && r.isNamedBy(t) && !isFlag(r.Table, key)
 			})
@@ -61,8 +61,7 @@ func (q *Query) startsFromIndex(r *Read) bool {
 		other := &q.Reads[i]
 		for _, p := range q.Structure.Predicates {
 			key, ok := q.keyOf(other, p.Column)
-			if other != r && ok && p.Operator == sqlshape.Equal && q.owns(other, p.Column) &&
-				q.Dialect.index(other.Table, []catalog.Key{key}, 1).existing() != nil {
+			if other != r && ok && p.Operator == sqlshape.Equal && q.owns(other, p.Column) && isIndexed(other.Table, key) {
 				return true
 			}
 		}
@@ -79,17 +78,68 @@ func (q *Query) unindexedJoins() (all []candidate) {
 	for i := range q.Reads {
 		r := &q.Reads[i]
 		// The other engines hash a small table. MySQL rescans it, or has to start from it if it lacks even a primary key.
-		distorts := q.Dialect == MySQL && (r.allExamined() >= minRepeated || r.Table.PrimaryKey() == nil)
+		distorts := q.Dialect.isInnoDB() && (r.allExamined() >= minRepeated || r.Table.PrimaryKey() == nil)
 		if r.Table.LikelyRows() < minExamined && !distorts {
 			continue
 		}
-		isIndexed := func(k catalog.Key) bool { return q.Dialect.index(r.Table, []catalog.Key{k}, 1).existing() != nil }
+
 		for _, keys := range q.drivenJoins(r) {
-			keys = keys[:min(len(keys), maxKeys)]
-			if !slices.ContainsFunc(keys, isIndexed) {
-				all = append(all, candidate{indexes: []Index{q.Dialect.index(r.Table, keys, len(keys))}})
+			x, ok := q.joinIndex(r.Table, keys)
+			if ok && !slices.ContainsFunc(keys, func(k catalog.Key) bool { return isIndexed(r.Table, k) }) {
+				saving := joinSaving * max(q.weight(r), 1-maxWork)
+				all = append(all, candidate{indexes: []Index{x}, read: r, saving: saving, joined: true})
 			}
 		}
 	}
 	return all
+}
+
+// unindexedForeignKeys returns a candidate for each large table that a DELETE scans for references to its rows.
+func (q *Query) unindexedForeignKeys() (all []candidate) {
+	if q.Usage.Rows != nil && *q.Usage.Rows == 0 {
+		return nil
+	}
+
+	for _, foreign := range q.ForeignKeys {
+		var keys []catalog.Key
+		for _, column := range foreign.Columns {
+			keys = append(keys, catalog.Key{Column: column})
+		}
+
+		// A partial index that leaves out NULL serves the search too.
+		isServed := slices.ContainsFunc(foreign.Table.Indexes, func(x catalog.Index) bool {
+			isSparse := len(x.Restricted) == 1 && slices.Contains(foreign.Columns, x.Restricted[0])
+			return len(x.Keys) > 0 && containsAll(keys, x.Keys[:1]) && !x.Invalid && (!x.Partial || isSparse)
+		})
+		x, ok := q.joinIndex(foreign.Table, keys)
+		if ok && !isServed && foreign.Table.LikelyRows() >= minExamined {
+			all = append(all, candidate{indexes: []Index{x}, saving: joinSaving, joined: true})
+		}
+	}
+	return all
+}
+
+// joinIndex returns an index that finds rows by the values of some keys, or by as many of them as fit.
+func (q *Query) joinIndex(t *catalog.Table, keys []catalog.Key) (Index, bool) {
+	var fitting []catalog.Key
+	for _, k := range keys {
+		if _, ok := q.Dialect.BTree(t, append(slices.Clip(fitting), k), 0); ok && len(fitting) < maxKeys {
+			fitting = append(fitting, k)
+		}
+	}
+	if len(fitting) > 0 {
+		return q.Dialect.BTree(t, fitting, len(fitting))
+	}
+
+	for _, k := range keys {
+		column, _ := t.Column(k.Column)
+		if q.Dialect == Postgres && (column.Type == "text" || column.Type == "varchar") {
+			return Index{Table: t, Keys: []catalog.Key{k}, Equal: 1, Method: Radix}, true
+		}
+	}
+	return Index{}, false
+}
+
+func isIndexed(t *catalog.Table, k catalog.Key) bool {
+	return Index{Table: t, Keys: []catalog.Key{k}, Equal: 1}.Existing() != nil
 }

@@ -2,11 +2,11 @@ package planner
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 	"github.com/mooring-dev/mooring/agent/database/reply"
@@ -17,10 +17,19 @@ import (
 // mysql plans statements on MySQL and MariaDB. Its methods also serve TiDB.
 type mysql struct {
 	*session
-	maria bool
-	// superuser is true if the account has SUPER, and executes if it may run a stored function of a user.
-	superuser, executes bool
+	features mysqlFeatureRow
 }
+
+// mysqlFeatureRow is the row of mysqlFeatures.
+type mysqlFeatureRow struct {
+	Version string
+	// Superuser is true if the account has SUPER.
+	Superuser bool
+	// Executes is true if it may run a stored function of a user.
+	Executes bool
+}
+
+func (m *mysql) isMariaDB() bool { return strings.Contains(m.features.Version, "MariaDB") }
 
 const (
 	// The account cannot run a function that it does not see.
@@ -44,8 +53,13 @@ WHERE LENGTH(SQL_TEXT) < @@performance_schema_max_sql_text_length - 8 AND LOWER(
 	mysqlExplain = `/* mooring */ EXPLAIN FORMAT=JSON `
 )
 
+type mysqlSetting struct {
+	name  string
+	value string
+}
+
 // mysqlSettings are applied where the server has them. The login has already set the timeouts.
-var mysqlSettings = [][2]string{
+var mysqlSettings = []mysqlSetting{
 	// Sizes are read from the storage engine, and not written to the server's cache of them.
 	{"information_schema_stats_expiry", "0"},
 	{"explain_json_format_version", "1"},
@@ -54,8 +68,8 @@ var mysqlSettings = [][2]string{
 	{"tidb_opt_enable_non_eval_scalar_subquery", "ON"},
 }
 
-// harmful has the built-in functions that wait, lock or change something, even in a read-only transaction.
-var harmful = []string{
+// unsafeFunctions has the built-in functions that wait, lock or change something, even in a read-only transaction.
+var unsafeFunctions = []string{
 	"sleep", "benchmark", "get_lock", "release_lock", "release_all_locks", "load_file", "nextval", "setval",
 	"master_pos_wait", "source_pos_wait", "master_gtid_wait", "wait_for_executed_gtid_set",
 	"service_get_read_locks", "service_get_write_locks",
@@ -69,184 +83,260 @@ var errSuperuser = &Failure{Reason: "the probe's account has SUPER, and Mooring 
 
 func quoteMySQL(parts ...string) string { return sqlshape.Quote(sqltext.MySQL, parts...) }
 
+// restrict makes a new session read-only, and reads what its account may do.
 func (m *mysql) restrict() error {
-	type featuresRow struct {
-		Version   string
-		Superuser bool
-		Executes  bool
-	}
-	features, err := reply.QueryRow[featuresRow](m, mysqlFeatures)
+	features, err := reply.QueryRow[mysqlFeatureRow](m, mysqlFeatures)
 	if err != nil {
 		return err
 	}
-	m.maria = strings.Contains(features.Version, "MariaDB")
-	m.superuser = features.Superuser
-	m.executes = features.Executes
+	m.features = features
 
-	if _, err = m.Ask(mysqlRestrict); err != nil {
+	if _, err := m.Ask(mysqlRestrict); err != nil {
 		return err
 	}
+
 	_, err = m.applySettings()
 	return err
 }
 
 // applySettings returns the names of those that the server has.
-func (m *mysql) applySettings() (applied []string, _ error) {
+func (m *mysql) applySettings() ([]string, error) {
 	var names []string
 	for _, setting := range mysqlSettings {
-		names = append(names, setting[0])
+		names = append(names, setting.name)
 	}
-	known, err := reply.Query[string](m, fmt.Sprintf(mysqlVariables, strings.Join(names, "', '")))
+
+	supported, err := reply.Query[string](m, fmt.Sprintf(mysqlVariables, strings.Join(names, "', '")))
+	if err != nil {
+		return nil, err
+	}
+
 	for _, setting := range mysqlSettings {
-		if err == nil && slices.Contains(known, setting[0]) {
-			_, err = m.Ask("/* mooring */ SET SESSION " + setting[0] + " = " + setting[1])
-			applied = append(applied, setting[0])
+		if !slices.Contains(supported, setting.name) {
+			continue
+		}
+		if _, err := m.Ask("/* mooring */ SET SESSION " + setting.name + " = " + setting.value); err != nil {
+			return nil, err
 		}
 	}
-	return applied, err
+	return supported, nil
 }
 
 func (m *mysql) plan(s Statement) (*draft, error) {
 	parsed, err := s.parse(sqltext.MySQL, m.texts)
-	if err == nil {
-		err = m.connect("", m.restrict)
-	}
 	if err != nil {
 		return nil, err
 	}
+
+	if err := m.connect("", m.restrict); err != nil {
+		return nil, err
+	}
+
 	d, err := m.newDraft(s.Database, parsed)
 	if err != nil {
 		return nil, err
 	}
-	root, err := m.estimate(d)
-	if err != nil && (errors.Is(err, errCalls) || errors.Is(err, errSuperuser) || failureOf(err) == errDenied || failureOf(err) == errNoTable) {
-		if running := m.running(d, s); running != nil {
-			root, err, d.basis = running, nil, agentpb.BasisExecuted
-		}
-	}
+
+	root, err := m.estimateOrObserve(d, s)
 	if err != nil {
 		return nil, err
 	}
-	d.resolveAliases(root)
+
+	tables, err := m.tablesWithViews(d, root)
+	if err != nil {
+		return nil, err
+	}
+
+	d.resolveAliases(root, tables)
 	d.finish(root, parsed, d.database)
 	return d, nil
 }
 
+// estimateOrObserve returns the plan of a running call if Mooring's own session may not plan the statement.
+func (m *mysql) estimateOrObserve(d *draft, s Statement) (*node, error) {
+	root, err := m.estimate(d)
+	if err == nil {
+		d.estimator = m.shares
+		return root, nil
+	}
+
+	failure := failureOf(err)
+	if !slices.Contains([]*Failure{errCalls, errSuperuser, errDenied, errNoTable}, failure) {
+		return nil, failure
+	}
+
+	root = m.running(d, s)
+	if root == nil {
+		return nil, failure
+	}
+
+	d.basis = agentpb.BasisExecuted
+	d.estimator = func(*catalog.Table, []indexadvice.Question) ([]float64, error) { return nil, failure }
+	return root, nil
+}
+
+// texts returns the statements in the server's views that match a pattern.
 func (m *mysql) texts(pattern string) ([]serverText, error) {
 	if err := m.connect("", m.restrict); err != nil {
 		return nil, err
 	}
-	all, err := reply.Query[serverText](m, mysqlRunning, pattern)
-	if err != nil || m.maria {
-		return all, err
+
+	texts, err := reply.Query[serverText](m, mysqlRunning, pattern)
+	if err != nil {
+		return nil, err
+	}
+	if m.isMariaDB() {
+		return texts, nil
 	}
 
 	for _, query := range []string{mysqlCountedTexts, mysqlPreparedTexts} {
-		rows, err := reply.Query[serverText](m, query, pattern)
+		more, err := reply.Query[serverText](m, query, pattern)
 		if err != nil && !serverFailure(err).Answered { // the account may lack these views
 			return nil, err
 		}
-		all = append(all, rows...)
+		texts = append(texts, more...)
 	}
-	return all, nil
+	return texts, nil
 }
 
 // newDraft finds the statement's database by its tables if it is unknown.
 func (m *mysql) newDraft(database string, parsed *sqlshape.Statement) (*draft, error) {
-	d := &draft{basis: agentpb.BasisGeneric, database: database, statement: parsed}
+	d := &draft{
+		basis:     agentpb.BasisGeneric,
+		database:  database,
+		statement: parsed,
+	}
 	if database != "" {
 		return d, nil
 	}
-	found, err := m.reader.Find(unqualified(parsed))
-	d.database, d.notes = likeliestSchema(found)
-	return d, err
+
+	tables, err := m.reader.Find(unqualified(parsed))
+	if err != nil {
+		return nil, err
+	}
+
+	d.database, d.notes = likeliestSchema(tables)
+	return d, nil
 }
 
 // enter selects the statement's database, and checks that planning it calls no function that could do harm.
 func (m *mysql) enter(d *draft) error {
 	query := d.statement.Query
-	calls := slices.Compact(slices.Sorted(slices.Values(query.Calls())))
-	if slices.ContainsFunc(calls, func(name string) bool { return slices.Contains(harmful, name) }) ||
-		strings.Contains(strings.ToLower(query.String()), "next value for") {
-		return errCalls
+	if err := m.checkCalls(query); err != nil {
+		return err
 	}
-	if len(calls) > 0 {
-		// The account cannot run a function that it does not see.
-		rows, err := m.Ask(append([]string{fmt.Sprintf(mysqlFunctions, strings.Repeat(", ?", len(calls)-1))}, calls...)...)
-		if err != nil {
-			return err
-		}
-		if rows.Len() > 0 {
-			return errCalls
-		}
+
+	if d.database != "" {
+		_, err := m.Ask("/* mooring */ USE " + quoteMySQL(d.database))
+		return err
 	}
-	if d.database == "" {
-		if len(unqualified(d.statement)) > 0 && !query.At(0).Is("with") {
-			return errNoTable
-		}
-		return nil
+
+	needsDatabase := len(unqualified(d.statement)) > 0 && !query.At(0).Is("with")
+	if needsDatabase {
+		return errNoTable
 	}
-	_, err := m.Ask("/* mooring */ USE " + quoteMySQL(d.database))
-	return err
+	return nil
 }
 
-// checkViews rejects a statement in which a view could call a stored function with the account's privileges.
-func (m *mysql) checkViews(d *draft) error {
-	if !m.executes {
-		return nil
-	}
-	names := slices.Compact(slices.Sorted(slices.Values(d.statement.Query.Names())))
-	rows, err := m.Ask(append([]string{fmt.Sprintf(mysqlViews, strings.Repeat(", ?", len(names)))}, names...)...)
-	if rows.Len() > 0 {
+// checkCalls rejects a query that calls a stored function, or a built-in one with side effects.
+func (m *mysql) checkCalls(query sqlshape.Tokens) error {
+	calls := distinct(query.Calls())
+	isUnsafe := slices.ContainsFunc(calls, func(name string) bool { return slices.Contains(unsafeFunctions, name) })
+	usesSequence := strings.Contains(strings.ToLower(query.String()), "next value for")
+	if isUnsafe || usesSequence {
 		return errCalls
 	}
-	return err
+	if len(calls) == 0 {
+		return nil
+	}
+
+	// The account cannot run a function that it does not see.
+	search := fmt.Sprintf(mysqlFunctions, strings.Repeat(", ?", len(calls)-1))
+	functions, err := m.Ask(append([]string{search}, calls...)...)
+	if err != nil {
+		return err
+	}
+	if functions.Len() > 0 {
+		return errCalls
+	}
+	return nil
 }
 
-// estimate runs EXPLAIN. The row of a sample's unique key may be gone, and the server then gives no plan, so the
-// second attempt uses stand-ins.
-func (m *mysql) estimate(d *draft) (root *node, _ error) {
-	if len(d.statement.Query.List) == 0 {
+// checkViews rejects a query in which a view could call a stored function with the account's privileges.
+func (m *mysql) checkViews(query sqlshape.Tokens) error {
+	if !m.features.Executes {
+		return nil
+	}
+
+	names := distinct(query.Names())
+	search := fmt.Sprintf(mysqlViews, strings.Repeat(", ?", len(names)))
+	views, err := m.Ask(append([]string{search}, names...)...)
+	if err != nil {
+		return err
+	}
+	if views.Len() > 0 {
+		return errCalls
+	}
+	return nil
+}
+
+func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// estimate runs EXPLAIN. It returns nil for a statement without a query.
+func (m *mysql) estimate(d *draft) (*node, error) {
+	query := d.statement.Query
+	if len(query.List) == 0 {
 		return nil, nil
 	}
-	if m.superuser {
+	if m.features.Superuser {
 		return nil, errSuperuser
 	}
+
 	if err := m.enter(d); err != nil {
 		return nil, err
 	}
-	if err := m.checkViews(d); err != nil {
+	if err := m.checkViews(query); err != nil {
 		return nil, err
 	}
-	safe, changed := d.statement.Query, false
-	if !m.maria {
-		safe, changed = safe.WithVariableSubqueries()
+
+	if !m.isMariaDB() {
+		rewritten, changed := query.WithVariableSubqueries()
 		if changed {
 			d.notes = append(d.notes, "MySQL's EXPLAIN would run the subqueries, so they are planned with unknown results")
 		}
+		query = rewritten
 	}
-	for _, replaceLiterals := range []bool{false, true} {
-		query, err := m.bind(d, safe, replaceLiterals)
-		if err != nil {
-			return nil, err
-		}
-		plan, err := reply.QueryRow[string](m, mysqlExplain+query.String())
-		if err != nil {
-			return nil, err
-		}
 
-		root, err = d.fromMySQL(plan)
-		if err != nil || !foundNoRow(root) {
-			return root, err
-		}
+	root, err := m.explain(d, query, keepLiterals)
+	if err != nil {
+		return nil, err
 	}
-	return root, nil
+	if !foundNoRow(root) {
+		return root, nil
+	}
+
+	// The row of a sample's unique key is gone, and the server then gives no plan.
+	return m.explain(d, query, replaceLiterals)
+}
+
+func (m *mysql) explain(d *draft, query sqlshape.Tokens, mode literalMode) (*node, error) {
+	bound, err := m.bind(d, query, mode)
+	if err != nil {
+		return nil, err
+	}
+
+	plan, err := reply.QueryRow[string](m, mysqlExplain+bound.String())
+	if err != nil {
+		return nil, err
+	}
+	return d.fromMySQL(plan)
 }
 
 // foundNoRow recognizes the messages of a plan that the server has ended early.
 func foundNoRow(root *node) bool {
 	for n := range root.All() {
-		if text := strings.ToLower(n.Operator); strings.Contains(text, "no matching") || strings.Contains(text, "after reading const") {
+		text := strings.ToLower(n.Operator)
+		if strings.Contains(text, "no matching") || strings.Contains(text, "after reading const") {
 			return true
 		}
 	}
@@ -268,6 +358,7 @@ func (m *mysql) running(d *draft, s Statement) *node {
 	if err != nil {
 		return nil
 	}
+
 	calls := matching(&s, sqltext.MySQL, before)
 	if len(calls) == 0 {
 		return nil
@@ -275,7 +366,7 @@ func (m *mysql) running(d *draft, s Statement) *node {
 	call := calls[0]
 
 	explain := mysqlExplain + "FOR CONNECTION %d"
-	if m.maria {
+	if m.isMariaDB() {
 		explain = "SHOW /* mooring */ EXPLAIN FORMAT=JSON FOR %d"
 	}
 	plan, err := reply.QueryRow[string](m, fmt.Sprintf(explain, call.Connection))
@@ -289,38 +380,11 @@ func (m *mysql) running(d *draft, s Statement) *node {
 		return nil
 	}
 
-	d.database = cmp.Or(call.Database, d.database)
-	root, _ := d.fromMySQL(plan)
-	return root
-}
-
-// resolveAliases sets the tables of a plan that names only their aliases. An alias that the statement lacks is from a
-// view, and is usually the name of its table.
-func (d *draft) resolveAliases(root *node) {
-	tables := d.statement.Query.Structure().Tables
-	used := map[int]bool{}
-	for n := range root.All() {
-		if n.Table == "" || strings.HasPrefix(n.Table, "<") {
-			continue
-		}
-		match := sqlshape.Table{Name: n.Table}
-		// Subqueries can use one alias for different tables.
-		for i, t := range tables {
-			if strings.EqualFold(t.Alias, n.Table) {
-				match = t
-				if !used[i] {
-					used[i] = true
-					break
-				}
-			}
-		}
-		if !strings.EqualFold(match.Name, n.Table) {
-			n.Alias = n.Table
-		}
-		n.Schema, n.Table = cmp.Or(match.Schema, d.database), match.Name
+	root, err := d.fromMySQL(plan)
+	if err != nil {
+		return nil
 	}
-}
 
-func (d *draft) nameOf(t sqlshape.Table) catalog.Name {
-	return catalog.Name{Schema: cmp.Or(t.Schema, d.database), Table: t.Name}
+	d.database = cmp.Or(call.Database, d.database)
+	return root
 }

@@ -27,9 +27,13 @@ type standIns struct {
 	columns []string
 }
 
-// bind returns the query with a value for each parameter and, if replaceLiterals is true, for each compared literal.
-// It sets the basis of the draft.
-func (m *mysql) bind(d *draft, query sqlshape.Tokens, replaceLiterals bool) (_ sqlshape.Tokens, err error) {
+// literalMode selects whether the literals that are compared for equality get stand-ins too.
+type literalMode bool
+
+const keepLiterals, replaceLiterals literalMode = false, true
+
+// bind returns the query with a value for each parameter. It sets the basis of the draft.
+func (m *mysql) bind(d *draft, query sqlshape.Tokens, mode literalMode) (_ sqlshape.Tokens, err error) {
 	query, d.basis = query.Clone(), agentpb.BasisSampled
 	for i, x := range query.List {
 		if x.Kind == sqltext.Hint { // it must not lift the session's timeouts
@@ -37,7 +41,7 @@ func (m *mysql) bind(d *draft, query sqlshape.Tokens, replaceLiterals bool) (_ s
 		}
 	}
 	isParameter := func(x sqltext.Token) bool { return x.Kind == sqltext.Parameter }
-	if !replaceLiterals && !slices.ContainsFunc(query.List, isParameter) {
+	if mode == keepLiterals && !slices.ContainsFunc(query.List, isParameter) {
 		return query, nil
 	}
 	d.basis = agentpb.BasisGeneric
@@ -55,14 +59,18 @@ func (m *mysql) bind(d *draft, query sqlshape.Tokens, replaceLiterals bool) (_ s
 	var rows []standIns
 	for _, p := range structure.Predicates {
 		values := slices.DeleteFunc(p.Values, func(i int) bool {
-			return !isParameter(query.List[i]) && (!replaceLiterals || !p.Operator.IsExact())
+			return !isParameter(query.List[i]) && (mode == keepLiterals || !p.Operator.IsExact())
 		})
 		from, ok := structure.Resolve(p.Column, has)
-		if !ok || len(values) == 0 {
-			continue
-		}
 		table := tables[d.nameOf(from)]
 		column, _ := table.Column(p.Column.Name)
+		if p.Operator == sqlshape.Other && slices.Contains(temporalTypes, column.Type) {
+			bindDates(query, p.Sign)
+		}
+		if !ok || len(values) == 0 || p.Operator == sqlshape.Unequal {
+			continue
+		}
+
 		last := p.Operator == sqlshape.Above && !slices.ContainsFunc(structure.Predicates, func(other sqlshape.Predicate) bool {
 			return other.Operator == sqlshape.Below && other.Column == p.Column
 		})
@@ -91,6 +99,22 @@ func (m *mysql) bind(d *draft, query sqlshape.Tokens, replaceLiterals bool) (_ s
 		}
 	}
 	return query, nil
+}
+
+var temporalTypes = []string{"date", "datetime", "timestamp"}
+
+// bindDates replaces the parameters of a condition on a time from i on, because MySQL rejects any other string there.
+func bindDates(query sqlshape.Tokens, i int) {
+	for ; i < len(query.List); i++ {
+		x := query.List[i]
+		isNextCondition := x.Is("and") && !query.At(i-2).Is("between") || x.Is("or", "select", "limit", "order", "group")
+		if isNextCondition {
+			return
+		}
+		if x.Kind == sqltext.Parameter && !query.At(i-1).Is("interval") {
+			query.List[i] = sqltext.Token{Spaced: true, Text: "'2000-01-01'"}
+		}
+	}
 }
 
 func variable(row, column int) string { return fmt.Sprintf("@mooring_%d_%d", row, column) }

@@ -28,9 +28,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
-// maxTables limits the catalog queries for one plan.
-const maxTables = 24
-
 // Dial logs in to a database, or to that of the active probe if the name is empty.
 type Dial func(database string) (activeprobe.Conn, error)
 
@@ -50,6 +47,8 @@ type Statement struct {
 	Types  []uint32
 	// Database and User are those of that call, or "" if they are unknown.
 	Database, User string
+	// Usage stands in for the values of a prepared statement, which the agent does not read.
+	Usage indexadvice.Usage
 }
 
 // Result is the plan of a statement.
@@ -60,6 +59,8 @@ type Result struct {
 	Query  indexadvice.Query
 	Advice []indexadvice.Advice
 	Notes  []string
+	// Gaps say where Mooring did not or cannot look for an index. They are also in Notes.
+	Gaps []string
 }
 
 // engine plans statements in one session.
@@ -73,6 +74,10 @@ type draft struct {
 	basis, database string
 	statement       *sqlshape.Statement
 	notes           []string
+	// estimator is nil if the server cannot tell how many rows a condition selects.
+	estimator indexadvice.Estimator
+	// withLengths adds the lengths of a table's strings. It is nil if the catalog has them.
+	withLengths func(*catalog.Table) (*catalog.Table, error)
 	// trial is nil without hypothetical indexes, and noTrial then says how to get them.
 	trial   indexadvice.Trial
 	noTrial string
@@ -99,7 +104,7 @@ func New(e state.Engine, b Budget, dial Dial) *Planner {
 		return &Planner{s, &postgres{session: s}, indexadvice.Postgres}
 	case state.MySQL, state.MariaDB, state.Percona:
 		s.reader = catalog.MySQL{Querier: s}
-		return &Planner{s, &mysql{session: s}, indexadvice.MySQL}
+		return &Planner{s, &mysql{session: s}, indexadvice.DialectOf(e)}
 	case state.TiDB:
 		s.reader = catalog.TiDB{MySQL: catalog.MySQL{Querier: s}}
 		return &Planner{s, &tidb{mysql: mysql{session: s}}, indexadvice.TiDB}
@@ -118,81 +123,28 @@ func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 	if err != nil {
 		return nil, failureOf(err)
 	}
-	r := &Result{Notes: d.notes, Query: indexadvice.Query{Dialect: p.dialect, Generic: d.basis == agentpb.BasisGeneric}}
-	if d.statement != nil {
-		r.Tables, err = p.readTables(d.root)
-		if err != nil {
-			return nil, failureOf(err)
-		}
 
-		d.addColumns(d.statement.Query.Dialect, r.Tables)
-		r.Query.Structure, r.Query.Reads = d.statement.Query.Structure(), d.reads(d.statement.Query.Dialect, r.Tables)
+	r := &Result{
+		Plan: &agentpb.ExecutionPlan{
+			Basis:       d.basis,
+			Database:    d.database,
+			Root:        d.root,
+			Fingerprint: fingerprint(d.root),
+		},
+		Notes: d.notes,
 	}
-	r.Plan = &agentpb.ExecutionPlan{Basis: d.basis, Database: d.database, Root: d.root, Fingerprint: fingerprint(d.root)}
-	if r.Query.Generic && slices.ContainsFunc(r.Tables, func(t *catalog.Table) bool { return t.Parent != "" }) {
-		r.Notes = append(r.Notes, "without values, the plan has every partition: a call reads only those that its values select")
+	if d.statement == nil {
+		return r, nil
+	}
+	defer r.Query.ForgetValues()
+
+	if err := p.describe(r, d, s); err != nil {
+		return nil, failureOf(err)
 	}
 	if advise {
-		r.advise(d, p.session.budget)
+		p.advise(r, d)
 	}
 	return r, nil
-}
-
-func (p *Planner) readTables(root *agentpb.PlanNode) (tables []*catalog.Table, _ error) {
-	nodes := slices.SortedStableFunc(root.All(), func(a, b *agentpb.PlanNode) int { return cmp.Compare(b.CostShare, a.CostShare) })
-	for _, n := range nodes {
-		if n.Schema == "" || tableOf(n, tables) != nil || len(tables) == maxTables {
-			continue
-		}
-		t, err := p.session.table(catalog.Name{Schema: n.Schema, Table: n.Table})
-		if err != nil {
-			return nil, err
-		}
-		if t != nil {
-			tables = append(tables, t)
-		}
-	}
-	return tables, nil
-}
-
-// affordableTrials declines a trial unless the budget has time for all that are expected to remain.
-func (d *draft) affordableTrials(b Budget, expected int) indexadvice.Trial {
-	return func(indexes []indexadvice.Index) (float64, error) {
-		if err := b.Afford(time.Duration(max(1, expected)) * d.trialTime); err != nil {
-			return 0, &Failure{Reason: "its trials would exceed Mooring's share of the server's time or memory"}
-		}
-		start := time.Now()
-		cost, err := d.trial(indexes)
-		d.trialTime = time.Since(start)
-		expected--
-		return cost, err
-	}
-}
-
-func (r *Result) advise(d *draft, b Budget) {
-	if err := r.Query.CheckSize(); err != nil {
-		r.Notes = append(r.Notes, err.Error())
-		return
-	}
-	r.Advice = r.Query.Suggest()
-	unconfirmed := d.noTrial
-	if d.trial != nil {
-		unconfirmed = ""
-		if confirmed, err := r.Query.Confirm(d.affordableTrials(b, r.Query.Trials())); err != nil {
-			unconfirmed = "the advice cannot be confirmed: " + failureOf(err).Error()
-		} else {
-			r.Advice = confirmed
-		}
-	}
-	if len(r.Advice) > 0 && unconfirmed != "" {
-		r.Notes = append(r.Notes, unconfirmed)
-	}
-	if len(r.Advice) == 0 {
-		r.Notes = append(r.Notes, r.Query.Unused()...)
-	} else if parent := r.Advice[0].Table.Parent; parent != "" {
-		r.Notes = append(r.Notes, "the advice is for partitions of "+parent+": once all of them have the index, "+
-			"create it on that table too, so that new partitions get it")
-	}
 }
 
 // serverText is a statement in one of the server's views.
@@ -268,7 +220,17 @@ func unqualified(s *sqlshape.Statement) (names []string) {
 	return names
 }
 
-// likeliestSchema returns the schema that has most of the found tables, and a note if others have as many.
+// tableNames returns the names of all of a statement's tables.
+func tableNames(s *sqlshape.Statement) (names []string) {
+	for _, t := range append(s.Query.Structure().Tables, s.Target) {
+		if t.Name != "" && !slices.Contains(names, t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+// likeliestSchema returns the first schema that has most of the found tables, and a note if others have as many.
 func likeliestSchema(found []catalog.Name) (schema string, notes []string) {
 	counts, ties := map[string]int{}, 0
 	for _, name := range found {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/prototext"
 
+	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/reply"
@@ -20,12 +21,15 @@ type planCase struct {
 	name, sql, database string
 	types               []uint32
 	noSample            bool
+	usage               indexadvice.Usage
 	// before and after change the server.
 	before, after string
 
 	// plan matches the outline, and advice the DDL of all indexes. Without advice, there must be none.
 	plan, basis, advice, note, failure string
 	confirmed                          bool
+	// gap matches the reasons why the search is incomplete, if it is set.
+	gap string
 }
 
 // outline has the title and the columns of each node. A star marks where the cost is.
@@ -62,9 +66,10 @@ func (s *server) check(t *testing.T, cases []planCase) {
 			assert.Regexp(t, c.plan, outline(r.Plan.Root))
 			assert.Contains(t, r.Plan.Basis, c.basis)
 			assert.Regexp(t, c.note, r.Notes)
+			assert.Regexp(t, c.gap, r.Gaps)
 			var ddl []string
 			for _, a := range r.Advice {
-				ddl = append(ddl, r.Query.Dialect.DDL(a.Index))
+				ddl = append(ddl, r.Query.Dialect.Create(a.Index)...)
 				assert.Equal(t, c.confirmed, a.Confirmed, "costs %v and %v", a.CostBefore, a.CostAfter)
 			}
 			if c.confirmed {
@@ -75,6 +80,10 @@ func (s *server) check(t *testing.T, cases []planCase) {
 			}
 			assert.Regexp(t, c.advice, strings.Join(ddl, " "))
 			all := prototext.Format(r.Plan) + fmt.Sprint(r.Notes, ddl)
+			all += fmt.Sprint(r.Query.Structure)
+			for _, read := range r.Query.Reads {
+				all += fmt.Sprint(read.Predicates)
+			}
 			for _, table := range r.Tables {
 				all += fmt.Sprint(*table)
 			}
@@ -86,7 +95,7 @@ func (s *server) check(t *testing.T, cases []planCase) {
 // everyEngine has the cases whose SQL is portable. scan and lookup match the engine's operators.
 func everyEngine(scan, lookup string, hypothetical bool) []planCase {
 	index := func(table string, keys ...string) string {
-		return `^[^;]*\W` + table + `\W [^(]*\(\W` + strings.Join(keys, `\W, \W`) + `\W\)[^;]*;$`
+		return `^[^;]*\W` + table + `\W [^(]*\(\W` + strings.Join(keys, `\W, \W`) + `\W\)[^;]*;( PREPARE ddl FROM @ddl; EXECUTE ddl;)?$`
 	}
 	byCustomer, scans := index("orders", "customer_id"), scan+" on orders"
 	cases := []planCase{
@@ -134,6 +143,7 @@ func everyEngine(scan, lookup string, hypothetical bool) []planCase {
 const (
 	generic, sampled, executed = agentpb.BasisGeneric, agentpb.BasisSampled, agentpb.BasisExecuted
 	byCustomer                 = "SELECT * FROM orders WHERE customer_id = 7"
+	noGap                      = `^\[\]$`
 )
 
 // requireUnchanged checks a real server after it has planned writes.
@@ -152,6 +162,8 @@ func TestPostgreSQL(t *testing.T) {
 		for i := range cases {
 			cases[i].plan = strings.ReplaceAll(cases[i].plan, "on orders using", "on orders.* using") // a bitmap scan has two nodes
 		}
+		// Its literal becomes a parameter, on which the use of the partial index orders_big could depend.
+		cases[0].confirmed = false
 		return cases
 	}
 	own := []planCase{
@@ -175,11 +187,12 @@ func TestPostgreSQL(t *testing.T) {
 		},
 		{
 			name: "names on another search path", sql: `SELECT * FROM "账户 ""x""" WHERE "客户<b>" = 73519`,
-			plan: `Seq Scan on 账户 "x" \[客户<b>\]`, advice: `^CREATE INDEX CONCURRENTLY "账户 ""x""_客户<b>_idx" ON "银行"."账户 ""x""" \("客户<b>"\);$`,
+			plan: `Seq Scan on 账户 "x" \[客户<b>\]`, advice: `^CREATE INDEX CONCURRENTLY IF NOT EXISTS "账户_x_客户_b_\w+_idx" ON "银行"."账户 ""x""" \("客户<b>"\);$`,
 		},
 		{
 			name: "partitions", sql: "SELECT * FROM events WHERE kind = $1 AND day < $2", basis: generic,
-			plan: "events_a.*events_b", advice: `"events_a" \("kind".*"events_b" \("kind"`, note: "partitions of events",
+			plan: "events_a.*events_b", note: "not confirmed",
+			advice: `ON ONLY "public"."events" \("kind".*"events_a" \("kind".*ATTACH.*"events_b" \("kind".*ATTACH`,
 		},
 		{name: "jsonb operator", sql: "SELECT * FROM orders WHERE item_id = 7 AND doc ? 'hush'", basis: sampled, plan: "orders_item"},
 		{
@@ -194,7 +207,8 @@ func TestPostgreSQL(t *testing.T) {
 		},
 	}
 	for i := range own {
-		own[i].confirmed = own[i].name != "letter case" // an expression has no statistics until its index exists
+		own[i].confirmed = own[i].name != "letter case" && // an expression has no statistics until its index exists
+			own[i].name != "partitions" // a call reads fewer than the generic plan
 	}
 	t.Run("without HypoPG", func(t *testing.T) { s.check(t, portable(false)) })
 	s.run(t, "CREATE EXTENSION hypopg")
@@ -205,12 +219,17 @@ func TestPostgreSQL(t *testing.T) {
 	})
 	t.Run("helper", func(t *testing.T) { s.check(t, append(portable(true), own...)) })
 	t.Run("write inside WITH", func(t *testing.T) {
-		const sql = "WITH d AS (DELETE FROM orders WHERE id = 7 RETURNING id) INSERT INTO tiny SELECT id FROM d"
+		const sql = "WITH i AS (INSERT INTO tiny VALUES (1) RETURNING id) DELETE FROM orders WHERE id IN (SELECT id FROM i)"
 		s.check(t, []planCase{
+			{
+				name: "as a query", sql: "WITH d AS (DELETE FROM orders WHERE id = 7 RETURNING id) INSERT INTO tiny SELECT id FROM d",
+				plan: "^Insert on tiny.*orders_pkey",
+			},
 			{name: "denied", sql: sql, failure: "lacks a privilege"},
-			{name: "granted", sql: sql, before: "GRANT INSERT, DELETE ON orders, tiny TO mooring_planner", plan: "^Insert on tiny.*Delete on orders"},
+			{name: "granted", sql: sql, before: "GRANT INSERT, DELETE ON orders, tiny TO mooring_planner", plan: "^Delete on orders.*Insert on tiny"},
 		})
 	})
+	t.Run("values", func(t *testing.T) { checkValuesOnPostgreSQL(t, s) })
 	t.Run("budget", func(t *testing.T) { checkBudget(t, s) })
 	t.Run("privileges", func(t *testing.T) {
 		const calls = "SELECT * FROM tiny WHERE id = count_call()"
@@ -237,6 +256,33 @@ ALTER FUNCTION mooring.explain OWNER TO mooring_planner`,
 		})
 	})
 	s.requireUnchanged(t)
+}
+
+func checkValuesOnPostgreSQL(t *testing.T, s *server) {
+	const byPhase = "SELECT id FROM jobs WHERE phase = $1"
+	s.run(t, `CREATE TABLE jobs AS SELECT i AS id, (i % 5000 = 0)::int AS phase, i % 900 AS queue, i AS order_id FROM generate_series(1, 50000) i;
+ALTER TABLE jobs ADD FOREIGN KEY (order_id) REFERENCES orders; CREATE INDEX jobs_first ON jobs (id) WHERE queue = 0; ANALYZE jobs`)
+	s.check(t, []planCase{
+		{name: "rare literal", sql: "SELECT id FROM jobs WHERE phase = 1", advice: `\("phase"\)`, confirmed: true, gap: noGap},
+		{name: "common literal", sql: "SELECT id FROM jobs WHERE phase = 0", note: "matches about 99%", gap: noGap},
+		{name: "unknown value", sql: byPhase, gap: "does not see the values"},
+		{name: "calls with few rows", sql: byPhase, usage: indexadvice.Usage{Rows: new(10.0)}, advice: `\("phase"\)`},
+		{name: "calls with many rows", sql: byPhase, usage: indexadvice.Usage{Rows: new(49990.0)}, note: "in many rows", gap: noGap},
+		{
+			name: "partial index", sql: "SELECT id FROM jobs WHERE queue = $1", gap: "partial index jobs_first",
+			before: "SELECT id FROM jobs WHERE queue = 0; SELECT pg_stat_force_next_flush()",
+		},
+		{name: "long values", sql: "SELECT id FROM orders WHERE note = 'hushed'", advice: `USING hash \("note"\)`, confirmed: true},
+		{name: "order of long values", sql: "SELECT id FROM orders ORDER BY note LIMIT 1", gap: "too long values"},
+		{name: "other type", sql: "SELECT id FROM orders WHERE customer_id = 73519.5", gap: "another type"},
+		{name: "expression", sql: "SELECT id FROM orders WHERE doc ->> 'kind' = 'hush'", gap: "orders.doc.*expression"},
+		{name: "foreign key", sql: "DELETE FROM orders WHERE id = 7", advice: `"jobs" \("order_id"\)`, note: "foreign key"},
+		{
+			name: "row security", before: "ALTER TABLE jobs ENABLE ROW LEVEL SECURITY", sql: "SELECT id FROM jobs WHERE order_id = 7",
+			advice: `\("order_id"\)`, gap: "row security",
+		},
+	})
+	s.run(t, "DROP TABLE jobs")
 }
 
 func checkBudget(t *testing.T, s *server) {
@@ -296,8 +342,20 @@ func checkMySQL(t *testing.T, s *server) {
 	}
 	const calls = "SELECT * FROM orders WHERE id = count_call()"
 	s.check(t, []planCase{
-		{name: "sample", sql: byCustomer, basis: sampled, plan: `^Full table scan on orders \[customer_id\]\*$`, advice: "^ALTER TABLE " +
-			"`shop`.`orders` ADD INDEX `orders_customer_id_idx` \\(`customer_id`\\), ALGORITHM=INPLACE, LOCK=NONE;$"},
+		{name: "sample", sql: byCustomer, basis: sampled, plan: `^Full table scan on orders \[customer_id\]\*$`, advice: "NOT EXISTS.*" +
+			"`orders_customer_id_\\w+_idx` \\(`customer_id`\\), ALGORITHM=INPLACE, LOCK=NONE"},
+		{name: "common literal", sql: "SELECT * FROM orders WHERE paid = 1", note: "matches about [45]\\d%", gap: noGap},
+		{name: "unknown value", sql: "SELECT * FROM orders WHERE paid = ?", gap: "does not see the values"},
+		{name: "unknown pattern", sql: "SELECT * FROM orders WHERE note LIKE ?", gap: "pattern for orders.note"},
+		{name: "function of a date", sql: "SELECT * FROM orders WHERE date(created) = ?", plan: "scan on orders", gap: "function"},
+		{
+			name: "alias in a view", before: "CREATE VIEW named AS SELECT o.id, o.customer_id AS who FROM orders o",
+			sql: "SELECT * FROM named WHERE who = 7", plan: "scan on orders", advice: "`customer_id`",
+		},
+		{
+			name: "long column", before: "ALTER TABLE customers MODIFY name varchar(4000)",
+			sql: "SELECT * FROM customers WHERE name = 'hush'", advice: "`name`\\(191\\)",
+		},
 		{name: "view", sql: "SELECT * FROM recent WHERE who = 7", plan: "scan on orders", advice: "`customer_id`"},
 		{name: "text", sql: "SELECT * FROM orders WHERE note = 'hush'", plan: "scan on orders", advice: "`note`\\(191\\)"},
 		{
@@ -306,7 +364,7 @@ func checkMySQL(t *testing.T, s *server) {
 		},
 		{
 			name: "index that the types defeat", sql: "SELECT * FROM customers WHERE email = 73519",
-			plan: "Full table scan", note: "index email of customers fits",
+			plan: "Full table scan", gap: "customers.email is compared as another type",
 		},
 		{name: "function without a grant", sql: calls, failure: "would write"},
 		{name: "function", sql: calls, before: "GRANT EXECUTE ON shop.* TO mooring@localhost", failure: "stored function"},

@@ -2,16 +2,11 @@ package planner
 
 import (
 	"cmp"
-	"encoding/json"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/database/budget"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
@@ -22,11 +17,19 @@ import (
 // checks what the statement can reach.
 type postgres struct {
 	*session
-	// These describe the current database.
-	name, defaultPath string
-	hypoPG, helper    bool
-	// locks is how many a plan may hold.
-	locks int64
+	// features describes the current database.
+	features postgresFeatureRow
+}
+
+// postgresFeatureRow is the row of postgresFeatures.
+type postgresFeatureRow struct {
+	Database   string
+	SearchPath string
+	HypoPG     bool
+	// Helper is true if the database has the current mooring.explain.
+	Helper    bool
+	MaxLocks  int64
+	UsedLocks int64
 }
 
 const (
@@ -52,41 +55,29 @@ AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_data
 	// pg_stat_statements has more, but loads all of its texts into memory.
 	postgresRecentTexts = `/* mooring */ SELECT DISTINCT query, datname FROM pg_stat_activity WHERE query ~* $1
 AND octet_length(query) < least(16384, pg_size_bytes(current_setting('track_activity_query_size')) - 4) LIMIT 50`
-
-	// The cast removes the indentation, which is most of a deep plan.
-	postgresHelper = `/* mooring */ SELECT mooring.explain($1::text, $2::text,
-ARRAY(SELECT json_array_elements_text($3::json)), $4::int)::jsonb`
 )
 
+// use connects to a database, or to that of the active probe if the name is empty.
 func (p *postgres) use(database string) error {
-	if p.conn != nil && database == p.name {
+	if p.conn != nil && database == p.features.Database {
 		return nil
 	}
-	return p.connect(database, func() error {
-		if _, err := p.Ask(postgresRestrict); err != nil {
-			return err
-		}
+	return p.connect(database, p.restrict)
+}
 
-		type featuresRow struct {
-			Database   string
-			SearchPath string
-			HypoPG     bool
-			Helper     bool
-			MaxLocks   int64
-			UsedLocks  int64
-		}
-		features, err := reply.QueryRow[featuresRow](p, postgresFeatures)
-		if err != nil {
-			return err
-		}
+// restrict makes a new session read-only, and reads what its database offers.
+func (p *postgres) restrict() error {
+	if _, err := p.Ask(postgresRestrict); err != nil {
+		return err
+	}
 
-		p.name = features.Database
-		p.defaultPath = features.SearchPath
-		p.hypoPG = features.HypoPG
-		p.helper = features.Helper
-		p.locks = budget.Locks(features.MaxLocks, features.UsedLocks)
-		return nil
-	})
+	features, err := reply.QueryRow[postgresFeatureRow](p, postgresFeatures)
+	if err != nil {
+		return err
+	}
+
+	p.features = features
+	return nil
 }
 
 func (p *postgres) plan(s Statement) (*draft, error) {
@@ -94,44 +85,68 @@ func (p *postgres) plan(s Statement) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := p.locate(s.Database, parsed)
+
+	tables, err := p.locate(s.Database, parsed)
 	if err != nil {
 		return nil, err
 	}
-	d := &draft{basis: agentpb.BasisGeneric, database: p.name, statement: parsed}
-	path, err := p.searchPath(s.User, found, d)
+
+	path, err := p.configuredPath(s.User)
 	if err != nil {
 		return nil, err
 	}
-	var root *node
-	if len(parsed.Query.List) > 0 {
-		query := parameterized(parsed.Query, s)
-		if query.parameters == 0 {
-			d.basis = agentpb.BasisSampled
-		}
-		relations, err := p.maxRelations(parsed.Query)
-		if err != nil {
-			return nil, err
-		}
-		start := time.Now()
-		plan, err := p.explain(query, path, relations, nil)
-		d.trialTime = time.Since(start)
-		if err != nil {
-			return nil, err
-		}
-		root = d.fromPostgres(plan, plan.TotalCost)
-		d.noTrial = "to confirm advice, install HypoPG and run CREATE EXTENSION hypopg in this database"
-		if p.hypoPG {
-			d.trial = func(indexes []indexadvice.Index) (float64, error) {
-				plan, err := p.explain(query, path, relations, indexes)
-				return plan.TotalCost, err
-			}
-		}
+
+	d := &draft{
+		basis:     agentpb.BasisGeneric,
+		database:  p.features.Database,
+		statement: parsed,
 	}
-	d.finish(root, parsed, schemaOnPath(path, found, parsed.Target.Name))
+	path, d.notes = path.completed(unqualified(parsed), tables)
+	targetSchema := path.schemaOf(parsed.Target.Name, tables)
+
+	if len(parsed.Query.List) == 0 {
+		d.finish(nil, parsed, targetSchema)
+		return d, nil
+	}
+
+	root, err := p.estimate(d, parameterized(parsed.Query, s), path)
+	if err != nil {
+		return nil, err
+	}
+
+	d.finish(root, parsed, targetSchema)
 	return d, nil
 }
 
+// estimate runs EXPLAIN, and gives the draft the means to measure its filters and to try indexes.
+func (p *postgres) estimate(d *draft, query postgresQuery, path searchPath) (*node, error) {
+	relations, err := p.maxRelations(d.statement.Query)
+	if err != nil {
+		return nil, err
+	}
+	explainer := postgresExplainer{server: p, path: path, maxRelations: relations}
+
+	start := time.Now()
+	plan, err := explainer.explain(query.text, nil)
+	if err != nil {
+		return nil, err
+	}
+	d.trialTime = time.Since(start)
+
+	if query.parameters == 0 {
+		d.basis = agentpb.BasisSampled
+	}
+
+	d.estimator = explainer.shares
+	if p.features.HypoPG {
+		d.trial = explainer.trialOf(query.text)
+	} else {
+		d.noTrial = "to confirm advice, install HypoPG and run CREATE EXTENSION hypopg in this database"
+	}
+	return d.fromPostgres(plan, plan.TotalCost), nil
+}
+
+// texts returns the latest statements of the server's sessions that match a pattern.
 func (p *postgres) texts(pattern string) ([]serverText, error) {
 	if err := p.use(""); err != nil {
 		return nil, err
@@ -141,130 +156,95 @@ func (p *postgres) texts(pattern string) ([]serverText, error) {
 
 // locate connects to the statement's database, and finds its tables there. If the database is unknown, it takes the
 // first of the probe's and the busiest ones that has any.
-func (p *postgres) locate(database string, s *sqlshape.Statement) (found []catalog.Name, err error) {
-	names := unqualified(s)
-	for _, t := range append(s.Query.Structure().Tables, s.Target) {
-		if t.Schema != "" {
-			names = append(names, t.Name)
-		}
+func (p *postgres) locate(database string, s *sqlshape.Statement) ([]catalog.Name, error) {
+	names := tableNames(s)
+	tables, err := p.findIn(database, names)
+	if err != nil {
+		return nil, err
 	}
-	search := func(database string) error {
-		if err = p.use(database); err == nil {
-			found, err = p.reader.Find(append(names, "")) // the list must not be null
-		}
-		return err
+	if len(tables) > 0 || database != "" || len(names) == 0 {
+		return tables, nil
 	}
-	if search(database) != nil || len(found) > 0 || database != "" || len(names) == 0 {
-		return found, err
-	}
+
 	others, err := reply.Query[string](p, postgresBusyDatabases)
+	if err != nil {
+		return nil, err
+	}
+
+	var failure error
 	for _, other := range others {
-		if search(other) == nil && len(found) > 0 {
-			break
+		tables, err := p.findIn(other, names)
+		if err != nil {
+			failure = err // the tables may still be in the next database
+			continue
+		}
+		if len(tables) > 0 {
+			return tables, nil
 		}
 	}
-	return found, err
+	return nil, failure
 }
 
-// searchPath returns the schemas that are configured for a user. If they lack a table, the session must have changed its
-// path, so the likeliest schema is added.
-func (p *postgres) searchPath(user string, found []catalog.Name, d *draft) (path []string, _ error) {
-	rows, err := reply.Query[string](p, postgresUserPath, user)
-	setting := p.defaultPath
-	if len(rows) > 0 {
-		setting = rows[0]
+func (p *postgres) findIn(database string, names []string) ([]catalog.Name, error) {
+	if err := p.use(database); err != nil {
+		return nil, err
 	}
-	tokens, _ := sqlshape.Tokenize(sqltext.PostgreSQL, strings.ReplaceAll(setting, `"$user"`, quotePostgres(cmp.Or(user, "public"))))
-	path = append([]string{"pg_catalog"}, tokens.Columns()...)
-	names := unqualified(d.statement)
-	missing := slices.DeleteFunc(slices.Clone(found), func(name catalog.Name) bool {
-		return !slices.Contains(names, name.Table) || schemaOnPath(path, found, name.Table) != ""
-	})
-	if len(missing) > 0 {
-		var schema string
-		schema, d.notes = likeliestSchema(missing)
-		path = slices.Insert(path, 1, schema)
-	}
-	return path, err
+	return p.reader.Find(append(slices.Clip(names), "")) // the list must not be null
 }
 
-func schemaOnPath(path []string, found []catalog.Name, table string) string {
+// searchPath lists the schemas in which PostgreSQL looks for a name, in order.
+type searchPath []string
+
+// configuredPath returns the path with which the sessions of a user start.
+func (p *postgres) configuredPath(user string) (searchPath, error) {
+	settings, err := reply.Query[string](p, postgresUserPath, user)
+	if err != nil {
+		return nil, err
+	}
+
+	setting := p.features.SearchPath
+	if len(settings) > 0 {
+		setting = settings[0]
+	}
+	setting = strings.ReplaceAll(setting, `"$user"`, quotePostgres(cmp.Or(user, "public")))
+
+	tokens, _ := sqlshape.Tokenize(sqltext.PostgreSQL, setting) // the server has checked its quotes
+	return append(searchPath{"pg_catalog"}, tokens.Columns()...), nil
+}
+
+// completed adds the likeliest schema if the path lacks one of the named tables, because the session must then have
+// changed its path.
+func (path searchPath) completed(names []string, tables []catalog.Name) (_ searchPath, notes []string) {
+	var missing []catalog.Name
+	for _, table := range tables {
+		if slices.Contains(names, table.Table) && path.schemaOf(table.Table, tables) == "" {
+			missing = append(missing, table)
+		}
+	}
+	if len(missing) == 0 {
+		return path, nil
+	}
+
+	schema, notes := likeliestSchema(missing)
+	return slices.Insert(slices.Clone(path), 1, schema), notes
+}
+
+// schemaOf returns the first schema of the path that has a table, or "".
+func (path searchPath) schemaOf(table string, tables []catalog.Name) string {
 	for _, schema := range path {
-		if slices.Contains(found, catalog.Name{Schema: schema, Table: table}) {
+		if slices.Contains(tables, catalog.Name{Schema: schema, Table: table}) {
 			return schema
 		}
 	}
 	return ""
 }
 
-func quotePostgres(name string) string { return sqlshape.Quote(sqltext.PostgreSQL, name) }
-
-// postgresQuery is a text whose parameters are numbered without gaps.
-type postgresQuery struct {
-	text       string
-	parameters int
-}
-
-// postgresTypes has the built-in types that drivers declare for parameters, by their fixed OIDs (pg_type.dat).
-var postgresTypes = map[uint32]string{
-	16: "bool", 17: "bytea", 20: "int8", 21: "int2", 23: "int4", 25: "text", 700: "float4", 701: "float8", 1005: "int2[]",
-	1007: "int4[]", 1009: "text[]", 1015: "varchar[]", 1016: "int8[]", 1043: "varchar", 1082: "date", 1083: "time",
-	1114: "timestamp", 1184: "timestamptz", 1186: "interval", 1700: "numeric", 2950: "uuid", 2951: "uuid[]", 3802: "jsonb",
-}
-
-// parameterized numbers the parameters of a query, and casts them as the client did. In a normalized text, they are
-// question marks, and can stand for typed literals such as date '2027-01-01'.
-func parameterized(query sqlshape.Tokens, s Statement) postgresQuery {
-	query = query.Clone()
-	numbers := map[string]int{}
-	for i, token := range query.List {
-		key := token.Text
-		switch {
-		case token.Kind == sqltext.Literal && strings.Contains(key, ";"): // mooring.explain rejects any semicolon
-		case token.Kind != sqltext.Parameter, key == "?" && s.Sample != "": // the latter is an operator of jsonb
-			continue
-		case key == "?":
-			key = strconv.Itoa(i)
-		}
-		numbers[key] = cmp.Or(numbers[key], len(numbers)+1)
-		text := fmt.Sprint("$", numbers[key])
-		if n, _ := strconv.Atoi(key[1:]); key[0] == '$' && n > 0 && n <= len(s.Types) && postgresTypes[s.Types[n-1]] != "" {
-			text = "(" + text + "::" + postgresTypes[s.Types[n-1]] + ")"
-		}
-		if before := query.At(i - 1); before.Is("date", "time", "timestamp", "timestamptz", "interval") && !query.At(i-2).Is("::") {
-			text += "::" + before.Text
-			query.List[i-1].Text = ""
-		}
-		query.List[i].Text, query.List[i].Spaced = text, true
-	}
-	return postgresQuery{query.String(), len(numbers)}
-}
-
-func (p *postgres) explain(query postgresQuery, path []string, relations int64, indexes []indexadvice.Index) (plan postgresNode, err error) {
-	if !p.helper {
-		return plan, errNoHelper
-	}
+func (path searchPath) String() string {
 	var quoted []string
 	for _, schema := range path {
 		quoted = append(quoted, quotePostgres(schema))
 	}
-	statements := []string{}
-	for _, x := range indexes {
-		statements = append(statements, "CREATE INDEX ON "+indexadvice.Postgres.Definition(x))
-	}
-	ddl, _ := json.Marshal(statements) // strings always encode
-	result, err := reply.QueryRow[string](p, postgresHelper, query.text, strings.Join(quoted, ", "), string(ddl), strconv.FormatInt(relations, 10))
-	if err != nil {
-		return plan, err
-	}
-
-	var objection postgresObjection
-	if json.Unmarshal([]byte(result), &objection) == nil {
-		return plan, objection.failure(relations, relations == p.locks)
-	}
-	var plans []struct{ Plan postgresNode }
-	if json.Unmarshal([]byte(result), &plans) != nil || len(plans) == 0 {
-		return plan, errMalformed
-	}
-	return plans[0].Plan, nil
+	return strings.Join(quoted, ", ")
 }
+
+func quotePostgres(parts ...string) string { return sqlshape.Quote(sqltext.PostgreSQL, parts...) }

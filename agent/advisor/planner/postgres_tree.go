@@ -45,8 +45,20 @@ func (t *tree) fromPostgres(p postgresNode, cost float64) *node {
 	d.conditions = slices.DeleteFunc(conditions, func(c string) bool { return c == "" })
 	d.sortKeys = slices.Concat(p.SortKey, p.GroupKey)
 	// A row that is fetched through an index costs about one unit.
-	d.examined, d.returned = max(p.Rows, p.TotalCost), p.Rows
+	d.examined = max(p.Rows, p.TotalCost)
+	d.returned = p.Rows
 	d.runs = math.Round(cost / max(p.TotalCost, 1e-9))
+	if p.Filter != "" && d.runs <= 1 {
+		// The plan does not tell how many rows the filter removes. Each costs at least this much.
+		const minRowCost = 0.03
+		d.examined = max(p.Rows, p.TotalCost/minRowCost)
+	}
+
+	d.index = p.Index
+	if p.Recheck != "" && len(p.Plans) > 0 {
+		d.index = p.Plans[len(p.Plans)-1].Index
+	}
+
 	if p.Relation != "" {
 		n.Schema, n.Table = p.Schema, p.Relation
 		if p.Alias != p.Relation {

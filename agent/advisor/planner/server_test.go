@@ -37,6 +37,7 @@ type exchange struct {
 // server replays the answers in a file, by test. With -record, it asks a real server and replaces the file.
 type server struct {
 	engine  state.Engine
+	address string
 	answers map[string][]exchange
 	// admin is nil in a replay.
 	admin *activeprobe.Session
@@ -61,7 +62,7 @@ func (a *allowance) Afford(time.Duration) error {
 }
 
 func openServer(t *testing.T, name string, e state.Engine) *server {
-	s, path := &server{engine: e, answers: map[string][]exchange{}}, "testdata/"+name+".json.gz"
+	s, path := &server{engine: e, address: *recordFrom, answers: map[string][]exchange{}}, "testdata/"+name+".json.gz"
 	if *recordFrom == "" {
 		f, err := os.Open(path)
 		require.NoError(t, err)
@@ -88,7 +89,7 @@ func (s *server) login(user, password, database string) (*activeprobe.Session, e
 		Login:  activeprobe.Login{Username: user, Password: []byte(password)},
 	}
 	return loan.OpenWith(context.Background(), func(context.Context, activeprobe.Target) (net.Conn, error) {
-		return net.Dial("tcp", *recordFrom)
+		return net.Dial("tcp", s.address)
 	})
 }
 
@@ -219,6 +220,7 @@ func (c *conn) Close() error {
 func (s *server) statement(c planCase) Statement {
 	const digestBytes = 1024
 	x := Statement{Normalized: string(sqltext.AppendShortened(nil, s.dialect(), []byte(c.sql), digestBytes))}
+	x.Usage = c.usage
 	if !c.noSample {
 		x.Sample, x.Types, x.Database = c.sql, c.types, cmp.Or(c.database, "shop")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/database/catalog"
 	"github.com/mooring-dev/mooring/agent/database/reply"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
@@ -96,7 +97,8 @@ func (t *tidb) plan(s Statement) (*draft, error) {
 	if root == nil && parsed.Verb == "" {
 		return nil, errMalformed
 	}
-	d.resolveAliases(root)
+	d.withLengths = catalog.MySQL{Querier: t}.WithLengths
+	d.resolveAliases(root, parsed.Query.Structure().Tables)
 	d.finish(root, parsed, d.database)
 	return d, nil
 }
@@ -191,7 +193,7 @@ var unescaped = strings.NewReplacer("'", "", `\`, "")
 
 // bindConstants is like bind, but fetches the stand-ins, because TiDB searches no index for a user variable.
 func (t *tidb) bindConstants(d *draft) (sqlshape.Tokens, error) {
-	query, err := t.bind(d, d.statement.Query, false)
+	query, err := t.bind(d, d.statement.Query, keepLiterals)
 	if err != nil {
 		return sqlshape.Tokens{}, err
 	}

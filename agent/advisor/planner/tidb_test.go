@@ -15,7 +15,7 @@ func TestTiDB(t *testing.T) {
 		{
 			name: "scan", sql: "SELECT id, note FROM orders WHERE customer_id IN (7, 8) AND note <> 'hush, \"paid\"\t\n'",
 			plan:   `\[customer_id note\] \{` + scan + `\*\}`,
-			advice: "^CREATE INDEX `orders_customer_id_idx` ON `shop`.`orders` \\(`customer_id`\\);$",
+			advice: "^CREATE INDEX IF NOT EXISTS `orders_customer_id_ba4a9a_idx` ON `shop`.`orders` \\(`customer_id`\\);$",
 		},
 		{
 			name: "index", sql: "SELECT note FROM orders o WHERE o.item_id = 7",

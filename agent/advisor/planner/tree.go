@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
 	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
@@ -21,7 +20,9 @@ type node = agentpb.PlanNode
 
 // tree is a plan with the parts that must not leave the node.
 type tree struct {
-	root    *node
+	root *node
+	// nodes has all operators, including those that are pruned from root.
+	nodes   []*node
 	details map[*node]*detail
 }
 
@@ -32,6 +33,8 @@ type detail struct {
 	filter []sqlshape.Predicate
 	// examined, returned and runs are as in indexadvice.Read.
 	examined, returned, runs float64
+	// index is that through which PostgreSQL finds the rows. A bitmap scan names it in another node.
+	index string
 	// passed is a guess of returned that serves only to weigh the operators after it.
 	passed float64
 }
@@ -72,6 +75,7 @@ func (t *tree) finish(root *node, s *sqlshape.Statement, schema string) {
 		}
 	}
 
+	t.nodes = slices.Collect(t.root.All())
 	left := maxNodes
 	prune(t.root, maxDepth, &left)
 }
@@ -96,7 +100,7 @@ func prune(n *node, depth int, left *int) {
 
 func tableOf(n *node, tables []*catalog.Table) *catalog.Table {
 	for _, t := range tables {
-		if t.Schema == n.Schema && t.Table == n.Table {
+		if t.Has(catalog.Name{Schema: n.Schema, Table: n.Table}) {
 			return t
 		}
 	}
@@ -124,28 +128,6 @@ func (t *tree) addColumns(d sqltext.Dialect, tables []*catalog.Table) {
 			}
 		}
 	}
-}
-
-func (t *tree) reads(d sqltext.Dialect, tables []*catalog.Table) (all []indexadvice.Read) {
-	for n := range t.root.All() {
-		own, table := t.details[n], tableOf(n, tables)
-		if n.Access == "" || own == nil || table == nil {
-			continue
-		}
-		r := indexadvice.Read{
-			Table: table, Alias: cmp.Or(n.Alias, n.Table), Index: n.Index, Full: n.Access == agentpb.AccessFull,
-			Examined: own.examined, Returned: own.returned, Runs: own.runs, Predicates: own.filter,
-		}
-		if r.Full && (n.Index == "" || len(own.conditions) > 0) { // without a filter, a limit can end an index scan early
-			r.Examined = float64(table.LikelyRows())
-		}
-		for _, condition := range own.conditions {
-			tokens, _ := sqlshape.Tokenize(d, condition)
-			r.Predicates = append(r.Predicates, tokens.Predicates()...)
-		}
-		all = append(all, r)
-	}
-	return all
 }
 
 // fingerprint ignores estimates, and the schemas, whose names can differ between shards.

@@ -1,8 +1,10 @@
 package plans
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -34,11 +36,17 @@ func (t *Tracker) Evidence(id, digest string, since time.Time) (lines []string, 
 	if e.result == nil {
 		return lines, ""
 	}
-	for _, a := range e.advice() {
-		lines = append(lines, fmt.Sprintf("missing index (%s): %s", a.Verdict(), a.GetDdl()))
-		if ddl == "" {
-			ddl = a.GetDdl()
+	for _, a := range e.result.Advice {
+		messages := adviceMessages(e.result.Query.Dialect, a)
+		first := messages[0]
+		if len(messages) > 1 {
+			keys := strings.Join(first.GetKeys(), ", ")
+			lines = append(lines, fmt.Sprintf("missing index (%s) on the partitions of %s (%s)", first.Verdict(), first.GetTable(), keys))
+			continue
 		}
+
+		lines = append(lines, fmt.Sprintf("missing index (%s): %s", first.Verdict(), first.GetDdl()))
+		ddl = cmp.Or(ddl, first.GetDdl())
 	}
 	return append(lines, e.staleTables()...), ddl
 }

@@ -191,7 +191,12 @@ func (x *instance) textOf(digest string) string {
 func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *planner.Failure {
 	one := x.cfg.Samples.Get(x.id, e.digest, time.Now())
 	result, err := planSafely(p, planner.Statement{
-		Normalized: x.textOf(e.digest), Sample: one.Text, Types: one.Types, Database: one.Database, User: one.User,
+		Normalized: x.textOf(e.digest),
+		Sample:     one.Text,
+		Types:      one.Types,
+		Database:   one.Database,
+		User:       one.User,
+		Usage:      x.usage(e.digest),
 	}, advise)
 
 	x.mu.Lock()

@@ -112,7 +112,17 @@ func (x *instance) refresh(ctx context.Context, in *state.Instance, reply *agent
 
 // describe adds the catalog and the advice.
 func (x *instance) describe(e *entry, entries map[string]*entry, engine state.Engine, reply *agentpb.QueryPlanReply) {
-	reply.Advice, reply.Notes = e.advice(), slices.Concat(e.result.Notes, e.staleTables())
+	reply.Notes = slices.Concat(e.result.Notes, e.staleTables())
+	reply.AdviceIncomplete = len(e.result.Gaps) > 0
+
+	// firsts has the entry of each index that lists the affected statements.
+	var firsts []*agentpb.IndexAdvice
+	for _, a := range e.result.Advice {
+		entries := adviceMessages(e.result.Query.Dialect, a)
+		firsts = append(firsts, entries[0])
+		reply.Advice = append(reply.Advice, entries...)
+	}
+
 	if age := time.Since(e.sampled); age > oldSample && !e.sampled.IsZero() && e.result.Plan.Basis == agentpb.BasisSampled {
 		reply.Notes = append(reply.Notes, fmt.Sprintf("the values are those of a call %.0f hours ago", age.Hours()))
 	}
@@ -133,7 +143,7 @@ func (x *instance) describe(e *entry, entries map[string]*entry, engine state.En
 		text := x.textOf(digest)
 		listed := &agentpb.AffectedStatement{Digest: digest, Text: sqltext.Shorten(text, affectedText), CallsPerSecond: rates[digest]}
 		for i, a := range e.result.Advice {
-			message := reply.Advice[i]
+			message := firsts[i]
 			if digest == e.digest || len(message.Helps) < maxAffected && entries[digest].benefits(e, a.Index) {
 				message.Helps = append(message.Helps, listed)
 			}
@@ -156,14 +166,23 @@ func maintains(engine state.Engine, normalized string, x indexadvice.Index) bool
 		x.Table.Parent != "" && s.Changes(x.Table.Schema, x.Table.Parent, x.Columns()))
 }
 
-// advice lacks the affected statements.
-func (e *entry) advice() (all []*agentpb.IndexAdvice) {
-	for _, a := range e.result.Advice {
+// adviceMessages returns an entry for each statement that creates an index. They lack the affected statements.
+func adviceMessages(d indexadvice.Dialect, a indexadvice.Advice) (all []*agentpb.IndexAdvice) {
+	for i, ddl := range d.Create(a.Index) {
 		all = append(all, &agentpb.IndexAdvice{
-			Schema: a.Table.Schema, Table: a.Table.Table, Keys: keyNames(a.Keys), Ddl: e.result.Query.Dialect.DDL(a.Index),
-			Confirmed: a.Confirmed, CostBefore: a.CostBefore, CostAfter: a.CostAfter,
+			Schema:     a.Table.Schema,
+			Table:      a.Table.Table,
+			Keys:       keyNames(a.Keys),
+			Ddl:        ddl,
+			Confirmed:  a.Confirmed,
+			CostBefore: a.CostBefore,
+			CostAfter:  a.CostAfter,
+			Continues:  i > 0,
 		})
 	}
+
+	all[0].Undo = d.Drop(a.Index)
+	all[0].Bytes = a.Bytes()
 	return all
 }
 

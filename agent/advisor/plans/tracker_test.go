@@ -43,6 +43,10 @@ type rig struct {
 	budgets budget.Ledger
 	cost    time.Duration
 	broken  bool
+	// partitions and gaps are part of the plan of lookup, and usage is what the planner was told of it.
+	partitions []catalog.Table
+	gaps       []string
+	usage      indexadvice.Usage
 }
 
 func run(t *testing.T, test func(*rig)) {
@@ -87,8 +91,11 @@ func (r *rig) Plan(s planner.Statement, advise bool) (*planner.Result, error) {
 	}
 
 	result.Plan.Fingerprint, result.Plan.Root = r.operator, &agentpb.PlanNode{Operator: r.operator, Table: "t", Access: "any"}
+	result.Gaps = r.gaps
+	r.usage = s.Usage
 	if advise && r.operator == "Seq Scan" {
 		table := &catalog.Table{Name: catalog.Name{Schema: "s", Table: "t"}}
+		table.Partitions = r.partitions
 		result.Advice = []indexadvice.Advice{{Index: indexadvice.Index{Table: table, Keys: []catalog.Key{{Column: "a"}}}}}
 	}
 	return result, nil
@@ -132,7 +139,7 @@ func TestASlowerStatementShowsItsPlanBeforeAndAfter(t *testing.T) {
 		require.Equal(r.t, []state.Change{{Time: time.Now().Round(0), Kind: state.ChangePlan, Detail: "digest " + lookup}}, r.changes)
 		lines, ddl := r.Evidence("db", lookup, since)
 		require.Regexp(r.t, `^plan before: Index Scan on t\nplan since .*: Seq Scan on t\nmissing index \(a suggestion`, strings.Join(lines, "\n"))
-		require.Equal(r.t, `CREATE INDEX CONCURRENTLY "t_a_idx" ON "s"."t" ("a");`, ddl)
+		require.Equal(r.t, `CREATE INDEX CONCURRENTLY IF NOT EXISTS "t_a_583f38_idx" ON "s"."t" ("a");`, ddl)
 		advice := r.request(false).GetAdvice()[0]
 		require.Equal(r.t, []string{lookup, write}, []string{advice.GetHelps()[0].GetDigest(), advice.GetWrites()[0].GetDigest()})
 		require.Equal(r.t, 1.0, advice.GetWrites()[0].GetCallsPerSecond())
@@ -141,6 +148,40 @@ func TestASlowerStatementShowsItsPlanBeforeAndAfter(t *testing.T) {
 		lines, _ = r.Evidence("db", lookup, since)
 		require.Empty(r.t, lines, "hidden texts hide plans")
 		require.Empty(r.t, r.Plans("db"))
+	})
+}
+
+func TestThePartitionsOfATableShareOneIndex(t *testing.T) {
+	run(t, func(r *rig) {
+		r.operator = "Seq Scan"
+		r.partitions = []catalog.Table{{Name: catalog.Name{Schema: "s", Table: "p"}, Details: catalog.Details{Level: 1}}}
+		r.pass(trend.Step)
+
+		reply := r.request(true)
+		indexes := reply.AdvisedIndexes()
+		require.Len(r.t, indexes, 1)
+		require.Len(r.t, indexes[0].Statements, 3)
+		require.Contains(r.t, indexes[0].GetUndo(), "DROP INDEX IF EXISTS")
+		require.Len(r.t, indexes[0].GetHelps(), 1)
+		require.Empty(r.t, reply.GetAdvice()[1].GetHelps())
+
+		lines, ddl := r.Evidence("db", lookup, time.Now())
+		require.Contains(r.t, strings.Join(lines, "\n"), "on the partitions of t (a)")
+		require.Empty(r.t, ddl, "its first statement alone builds nothing")
+	})
+}
+
+func TestThePlannerLearnsOfTheCallsAndReportsItsGaps(t *testing.T) {
+	run(t, func(r *rig) {
+		total := state.Digest{ID: lookup, Errors: 2, Rows: 24, Duration: state.Distribution{Count: 10, Sum: time.Hour}}
+		r.in.Statements = &state.Statements{Digests: []state.Digest{total}}
+		r.budgets.Latest = func() *state.Snapshot { return &state.Snapshot{Instances: []state.InstanceStatus{r.in}} }
+		r.pass(trend.Step)
+		require.False(r.t, r.request(true).GetAdviceIncomplete())
+		require.Equal(r.t, indexadvice.Usage{Calls: 10, Rows: new(3.0), Mean: r.mean}, r.usage)
+
+		r.gaps = []string{"a reason"}
+		require.True(r.t, r.request(true).GetAdviceIncomplete())
 	})
 }
 

@@ -28,10 +28,14 @@ func (q QueryPlan) Sections(r *agentpb.QueryPlanReply) []string {
 		sections = append(sections, q.Tree(title, p))
 	}
 	sections = append(sections, q.tables(r.GetTables()))
-	for _, a := range r.GetAdvice() {
-		sections = append(sections, q.advice(a))
+	for _, index := range r.AdvisedIndexes() {
+		sections = append(sections, q.advice(index))
 	}
-	if len(r.GetAdvice()) == 0 && len(r.GetTables()) > 0 {
+	switch {
+	case len(r.GetAdvice()) > 0:
+	case r.GetAdviceIncomplete():
+		sections = append(sections, "Mooring cannot tell whether an index would help. The notes give the reason.")
+	case len(r.GetTables()) > 0:
 		sections = append(sections, "No index is advised.")
 	}
 	var notes string
@@ -111,7 +115,7 @@ func (q QueryPlan) tables(all []*agentpb.PlannedTable) string {
 }
 
 // advice does not wrap the DDL, so that it can be copied.
-func (q QueryPlan) advice(a *agentpb.IndexAdvice) string {
+func (q QueryPlan) advice(a agentpb.AdvisedIndex) string {
 	t := table{head: []string{"INDEX", "CALLS/S", "DIGEST", "TEXT"}, left: map[int]bool{0: true, 2: true, 3: true}}
 	for _, s := range a.GetHelps() {
 		t.add("helps", units.CompactNumber(s.GetCallsPerSecond()), s.GetDigest(), s.GetText())
@@ -120,5 +124,13 @@ func (q QueryPlan) advice(a *agentpb.IndexAdvice) string {
 		t.add("slows", units.CompactNumber(s.GetCallsPerSecond()), s.GetDigest(), s.GetText())
 	}
 	t.fitStatements(q.Columns)
-	return q.wrapped("", "Index advice, "+a.Verdict()) + "  " + Clean(a.GetDdl()) + "\n" + strings.Join(t.lines(), "\n")
+
+	text := q.wrapped("", "Index advice, "+a.Verdict())
+	for _, statement := range a.Statements {
+		text += "  " + Clean(statement) + "\n"
+	}
+	if a.GetUndo() != "" {
+		text += "It takes about " + units.Bytes(a.GetBytes()) + ". To undo it:\n  " + Clean(a.GetUndo()) + "\n"
+	}
+	return text + strings.Join(t.lines(), "\n")
 }

@@ -106,9 +106,12 @@ func costlyPlansHaveAnAnswer(b *testbed.Bed) {
 	}
 	nested := "SELECT 1 AS nested FROM d0 WHERE code = " +
 		strings.Repeat("(SELECT max(id) FROM d1 WHERE code = ", depth) + "7" + strings.Repeat(")", depth)
-	for name, statement := range map[string]string{"joined": join + " WHERE d0.code = 7", "nested": nested} {
-		client := db.Pgbench(statement+";", "-R 0.3")
-		awaitPlan(b, db, " as "+name, "Current plan")
+	for _, c := range []struct{ name, statement, answer string }{
+		{"joined", join + " WHERE d0.code = 7", "Current plan"},
+		{"nested", nested, "its subqueries would exceed"},
+	} {
+		client := db.Pgbench(c.statement+";", "-R 0.3")
+		awaitPlan(b, db, " as "+c.name, c.answer)
 		client.Kill()
 	}
 }

@@ -56,7 +56,7 @@ func (p *instancePage) plans() g.Node {
 			g.If(older != nil, h.Details(g.If(p.export, g.Attr("open")), h.Data("key", "plans"),
 				h.Summary(g.Textf("Older plans (%d)", len(older))), h.Div(h.Class("plans"), older))),
 			g.Map(notes, func(s string) g.Node { return note(sentence(s)) })),
-		g.If(len(r.GetAdvice()) > 0, card("Index advice", g.Map(r.GetAdvice(), p.indexAdvice))),
+		g.If(len(r.GetAdvice()) > 0, card("Index advice", g.Map(r.AdvisedIndexes(), p.indexAdvice))),
 		g.If(len(r.GetTables()) > 0, p.plannedTables(r.GetTables())),
 	}
 }
@@ -104,7 +104,7 @@ func operator(n *agentpb.PlanNode, differs, isProblem bool) g.Node {
 		bar(share+" of the cost", g.If(n.GetCostShare() >= 0.005, segment("share", 0, n.GetCostShare()))), h.Span(g.Text(share)))
 }
 
-func (v view) indexAdvice(a *agentpb.IndexAdvice) g.Node {
+func (v view) indexAdvice(a agentpb.AdvisedIndex) g.Node {
 	list := func(title string, all []*agentpb.AffectedStatement) g.Node {
 		t := dataTable{columns: []string{title, "Calls/s"}}
 		for _, s := range all {
@@ -112,9 +112,15 @@ func (v view) indexAdvice(a *agentpb.IndexAdvice) g.Node {
 		}
 		return g.If(len(all) > 0, t.draw())
 	}
+
+	var script []string
+	for _, statement := range a.Statements {
+		script = append(script, sqlformat.Format(statement))
+	}
 	return g.Group{
-		commandBlock(sqlformat.Format(a.GetDdl())),
+		commandBlock(strings.Join(script, "\n")),
 		note(sentence(a.Verdict()) + " This DDL does not block writes. Mooring creates no index."),
+		g.If(a.GetUndo() != "", folded("Undo (frees about "+units.Bytes(a.GetBytes())+")", commandBlock(a.GetUndo()))),
 		list("Statements that it helps", a.GetHelps()), list("Writes that pay for it", a.GetWrites()),
 		g.If(len(a.GetWrites()) == 0, note("No write that would maintain it is among the tracked statements.")),
 	}

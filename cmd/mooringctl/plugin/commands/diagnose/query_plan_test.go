@@ -31,6 +31,20 @@ func TestQueryPlan(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, `(?s)Current plan.*generic.*Sort\n▶ +90% +5 +- +└─ Seq Scan on 账户\?\[2J \(a\).*"账户  x" \("a"\);.*slows.*insert`, out)
 
+	plan.Advice[0].Undo = "DROP INDEX x;"
+	plan.Advice = append(plan.Advice, &agentpb.IndexAdvice{Ddl: "ALTER INDEX x;", Continues: true})
+	out, _, err = c.Run(t.Context(), "query-plan", "orders-0", "00c0ffee00c0ffee")
+	require.NoError(t, err)
+	require.Regexp(t, `\("a"\);\n  ALTER INDEX x;\n.*To undo it:\n  DROP INDEX x;`, out)
+
+	plan.Advice = nil
+	plan.Tables = []*agentpb.PlannedTable{{Name: "t"}}
+	plan.AdviceIncomplete = true
+	out, _, err = c.Run(t.Context(), "query-plan", "orders-0", "00c0ffee00c0ffee")
+	require.NoError(t, err)
+	require.Contains(t, out, "cannot tell whether an index would help")
+	require.NotContains(t, out, "No index is advised")
+
 	plan.Unavailable = "the table is locked"
 	out, _, err = c.Run(t.Context(), "query-plan", "orders-0", "00c0ffee00c0ffee")
 	require.ErrorContains(t, err, "orders-0: no current plan: the table is locked")
