@@ -154,7 +154,7 @@ func awaitVolumeDates(b *testbed.Bed, user testbed.User, nodes map[string]string
 }
 
 // Only one agent has seen a shard grow. Its forecast reaches a member on another node, and outlives that agent's files
-// and the controllers. With MOORING_TEST_LOGS, the test keeps the guide's picture, and logs its output.
+// and the controllers. With MOORING_TEST_LOGS, the test keeps a picture of the page.
 func TestTrendsOutliveNodesAndControllers(t *testing.T) {
 	testbed.Run(t, testbed.Options{Nodes: 2, CPU: "8", Memory: "8Gi"}, func(b *testbed.Bed) {
 		fillPrimary := growingVolume(b, "orders-0")

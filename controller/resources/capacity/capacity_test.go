@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -360,4 +361,32 @@ func TestNamespaceSeesNoOtherTenant(t *testing.T) {
 	text, err := json.Marshal(reply)
 	require.NoError(t, err)
 	require.NotContains(t, string(text), "secret")
+}
+
+func TestMembersGetTheirShareOfTheShardsTrend(t *testing.T) {
+	w := newWorld("n1")
+	primary := w.addDatabase("shop", "orders", "n1", 14)
+	grow(primary, gibibyte/8, 0)
+
+	// The instances of one pod belong to one shard.
+	addMember := func(role string, memory int64, days int) {
+		member := proto.CloneOf(primary)
+		member.Role = role
+		member.Profile.PeakMemoryBytes = memory
+		grow(member, 0, 0)
+		member.Profile.Days = member.Profile.Days[measuredDays+1-days:]
+
+		w.statuses["n1"].Instances = append(w.statuses["n1"].Instances, member)
+	}
+
+	addMember("primary", gibibyte, 1)
+	addMember("replica", 2*gibibyte, 3)
+	addMember("replica", gibibyte, 1)
+
+	var perDay []int64
+	for _, in := range w.ask(t, "shop").Instances {
+		perDay = append(perDay, in.Memory.Outlook.PerDay>>20)
+	}
+
+	require.InDeltaSlice(t, []int64{128, 128, 64, 0}, perDay, 3)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/forecast"
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
@@ -88,16 +89,22 @@ func (in *instance) demandOf(peak int64, series trends.Series, valueOf func(*age
 		return d
 	}
 
+	// Without a day of its own, a member counts as the busiest, unless it is a replica.
 	share := 1.0
 
 	days := in.status.GetProfile().GetDays()
-	if len(days) > 1 { // the last one is today
+	switch {
+	case len(days) > 1: // the last one is today
 		var own int64
 		for _, row := range days {
 			own = max(own, valueOf(row))
 		}
 
 		share = min(1, float64(own)/max(1, series.PeakSince(days[0].GetDay())))
+	case in.status.GetRole() == state.RoleReplica:
+		d.partial = true
+
+		return d
 	}
 
 	growth := series.Growth()
