@@ -204,12 +204,24 @@ func (a *automaton) tagsIn(text []byte, complete bool) (tags []Tag) {
 	for complete {
 		body, ok := bytes.CutSuffix(bytes.TrimRight(text, "; \t\r\n"), []byte("*/"))
 		start := bytes.LastIndex(body, []byte("/*"))
-		if !ok || start < 0 || bytes.Count(body[start:], []byte{'\''})%2 != 0 {
+		if !ok || start < 0 || endsInQuotes(body[start:]) {
 			break
 		}
 		tags, text = append(tags, a.tagsOf(body[start+len("/*"):], false)...), body[:start]
 	}
 	return tags
+}
+
+// endsInQuotes reports whether a text has an unclosed quote. sqlcommenter escapes a quote in a value with a backslash.
+func endsInQuotes(text []byte) (quoted bool) {
+	for i, b := range text {
+		escaped := quoted && text[i-1] == '\\'
+		if b == '\'' && !escaped {
+			quoted = !quoted
+		}
+	}
+
+	return quoted
 }
 
 func (a *automaton) tagsOf(comment []byte, leading bool) (tags []Tag) {

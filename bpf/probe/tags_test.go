@@ -29,6 +29,8 @@ func TestTagsInComments(t *testing.T) {
 	for text, want := range map[string]string{
 		"select 1 /*action='a b',other='x',route='%2Fpay%2F**'*/;\x00\x00\x01": "action=a b;route=%2Fpay%2F**",
 		"select 1 /*application:Shop,route:Admin::Pay,action:show*/":           "route=Admin::Pay;action=show",
+		`select 1 /*name='O\'Reilly',route='pay'*/`:                            "route=pay",
+		`select '/* route=secret \' -- */`:                                     "",
 		"/* route=pay */ select 1":                                             "route=pay",
 		" /* core|2027-01-04T10:00|转账 */ select 1":                             "system=core;code=转账",
 		"/*core|1|TX1*/ select 1 /*route='a'*/ /*other*/":                      "system=core;code=TX1;route=a",
