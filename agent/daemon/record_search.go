@@ -69,6 +69,10 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 		Filter: r.GetFilter(), Limit: int(min(r.GetLimit(), maxFoundRecords)), GroupBy: r.GetGroupBy(),
 		After: r.GetAfter(), Uncounted: r.GetUncounted(),
 	}
+	if in != nil && in.Active != nil {
+		q.OwnDigests = in.Active.Digests
+	}
+
 	result := a.archive.SearchRecords(ctx, q)
 	result.Gaps = slices.DeleteFunc(result.Gaps, func(g recordstore.Gap) bool { return precedesInstance(g, x) })
 	reply := foundToPB(result, x, a.cfg.NodeName)

@@ -18,12 +18,18 @@ type filter struct {
 	network     netip.Prefix
 	port        uint16
 	trace       []byte
+	// omitted has the digests whose failures do not match.
+	omitted []string
 }
 
-func newFilter(f *agentpb.RecordFilter) filter {
+func newFilter(f *agentpb.RecordFilter, ownDigests []string) filter {
+	if f.GetDigest() != "" || f.GetUser() != "" {
+		ownDigests = nil
+	}
+
 	network, port, _ := agentpb.ParseClient(f.GetClient())
 	trace, _ := hex.DecodeString(f.GetTraceId())
-	return filter{f, f.GetMinDuration().AsDuration().Microseconds(), network, port, trace}
+	return filter{f, f.GetMinDuration().AsDuration().Microseconds(), network, port, trace, ownDigests}
 }
 
 // matchesStatement returns the reason if it cannot tell, because the statement's tables are missing.
@@ -31,6 +37,7 @@ func (f *filter) matchesStatement(s *statement, r *reader) (passes bool, lost st
 	isKind := func(kind string) bool { return kind == s.kind || kind == s.class || kind == kindDrop && s.drops }
 	switch rule := f.GetRule(); {
 	case len(f.GetKinds()) > 0 && !slices.ContainsFunc(f.GetKinds(), isKind),
+		s.kind == record.KindFailed && s.rules == "" && slices.Contains(f.omitted, s.digest),
 		!strings.HasPrefix(s.digest, f.GetDigest()),
 		f.GetCode() != "" && !strings.EqualFold(s.code, f.GetCode()),
 		rule == agentpb.AnyRule && s.rules == "",

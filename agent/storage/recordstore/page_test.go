@@ -133,3 +133,18 @@ func TestEachGroupSelectsWhatItCounts(t *testing.T) {
 	require.EqualValues(t, 2, find(t, s, "a", filtered(&agentpb.RecordFilter{Application: "billing"})).Matched)
 	require.EqualValues(t, 1, find(t, s, "a", filtered(&agentpb.RecordFilter{Application: "billing", Database: "shop0"})).Matched)
 }
+
+func TestFailuresOfOwnStatementsAreListedOnlyOnRequest(t *testing.T) {
+	s := New(t.TempDir(), testBytes)
+
+	own := slowAt(start, 1)
+	s.Keep("a", own)
+	own.Kind = record.KindFailed
+	s.Keep("a", own)
+	own.Rules = "cards"
+	s.Keep("a", own)
+
+	withOwn := func(q *Query) { q.OwnDigests = []string{own.Digest} }
+	require.EqualValues(t, 2, find(t, s, "a", withOwn).Matched, "the slow one, and that of the rule")
+	require.EqualValues(t, 3, find(t, s, "a", withOwn, filtered(&agentpb.RecordFilter{User: own.User})).Matched)
+}

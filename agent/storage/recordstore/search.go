@@ -23,6 +23,8 @@ type Query struct {
 	Filter    *agentpb.RecordFilter
 	Limit     int
 	GroupBy   []string
+	// OwnDigests are those that only Mooring uses. Their failures are omitted, unless the filter or an audit rule names them.
+	OwnDigests []string
 	// MemoryOnly leaves out the files, for a disk that does not respond.
 	MemoryOnly bool
 }
@@ -95,7 +97,7 @@ func (s *Store) Search(ctx context.Context, q Query) (Result, error) {
 func newSearch(q Query) *search {
 	x := &search{
 		Query:       q,
-		filter:      newFilter(q.Filter),
+		filter:      newFilter(q.Filter, q.OwnDigests),
 		sinceMicros: q.Since.UnixMicro(),
 		untilMicros: q.Until.UnixMicro(),
 		gaps:        gapList{since: q.Since, until: q.Until},
