@@ -240,10 +240,10 @@ distributed-test: testbed ## the scenarios with TiDB, Vitess, Redis Cluster, sha
 	@$(SETUP) browser
 	$(SCENARIO_TEST) -v -run '^TestDistributed.*$(RUN)' -skip '$(MEASUREMENTS)'
 
-scheduler-test: ## the scheduler extender with a real kube-scheduler
+scheduler-test: ## the scheduler extender, and what fits, with a real kube-scheduler
 	@$(SETUP) kube
 	$(BUILD) ./cmd/mooring-controller
-	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/test/bench/scale
+	go test -tags $(TAGS),kube -count 1 -timeout 20m -run '^TestARealScheduler' ./cmd/test/bench/scale ./cmd/test/bench/fit
 
 runtime-test: ## pins on containerd 1.7 with NRI while containers start and stop
 	@$(SETUP) containerd

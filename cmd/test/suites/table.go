@@ -26,7 +26,8 @@ func table() []suite {
 // hostSuites need no virtual machine, or one for a few tests.
 func hostSuites() []suite {
 	pages := tests("controller/web/page", "controller/report", "controller/web/server").and(code("cmd/test/kit/browser", "controller/api/query"))
-	extender := code("controller/resources/nodepool", "controller/cluster/inventory").and(tests("cmd/test/bench/scale"))
+	extender := code("controller/resources/nodepool", "controller/resources/fit", "controller/cluster/inventory").
+		and(tests("cmd/test/bench/scale", "cmd/test/bench/fit"))
 	runtime := code("agent/system/cri", "agent/resources/writer", "agent/resources/placement").and(tests("cmd/test/e2e/cluster"))
 	engines := statements.and(tests("bpf/probe", "agent/database/activeprobe", "agent/faults/exhaust", "agent/node/discovery", "agent/database/servercache", "controller/drills/canary"))
 	diskWaits := probe.and(driverTests, code("agent/diagnosis", "agent/system/usage"))
