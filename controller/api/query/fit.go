@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -38,6 +39,40 @@ type Fit struct {
 	Pods  []PodFit  `json:"pods,omitempty"`
 	// Quota is why the namespace does not admit the size or the workloads.
 	Quota string `json:"quota,omitempty"`
+}
+
+// Summary completes a sentence that starts with the name of an existing pod.
+func (f *Fit) Summary() string {
+	count := map[FitVerdict]int{}
+	for _, n := range f.Nodes {
+		count[n.Verdict]++
+	}
+
+	var elsewhere string
+
+	switch {
+	case count[Fits] > 0:
+		elsewhere = "can move to " + units.Counted(count[Fits], "other node")
+	case count[FitsRebuilt] > 0:
+		elsewhere = "can only be rebuilt from a copy, on " + units.Counted(count[FitsRebuilt], "other node")
+	case count[FitUnknown] > 0:
+		elsewhere = "is not known to fit on another node"
+	default:
+		elsewhere = "fits on no other node"
+	}
+
+	switch {
+	case f.Quota != "":
+		return "does not fit in its namespace."
+	case f.InPlace == nil:
+		return elsewhere + "."
+	case f.InPlace.Verdict == Fits:
+		return "can grow in place. It " + elsewhere + "."
+	case f.InPlace.Verdict == FitUnknown:
+		return "is not known to fit in place. It " + elsewhere + "."
+	}
+
+	return "cannot grow in place. It " + elsewhere + "."
 }
 
 // NodeFit is the answer for one node.

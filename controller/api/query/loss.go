@@ -1,6 +1,11 @@
 package query
 
-import "time"
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+)
 
 // Each stands for every node in turn in spec.without, or for every value of a label.
 const Each = "each"
@@ -13,6 +18,8 @@ type Losses struct {
 	Losses []Loss `json:"losses"`
 	// Checked is the number of losses that were simulated.
 	Checked int `json:"checked"`
+	// Databases is the number of policies and undeclared instances that the answer covers.
+	Databases int `json:"databases"`
 	// Unchecked lists what the answer does not cover.
 	Unchecked []string `json:"unchecked,omitempty"`
 }
@@ -65,4 +72,98 @@ type ShardLoss struct {
 	// Successors lists the replicas that could be promoted, and Peak is whether each can carry the primary's peak.
 	Successors []string   `json:"successors,omitempty"`
 	Peak       *FitAnswer `json:"peak,omitempty"`
+}
+
+// Survived counts the losses that are survived, including those that affect no database.
+func (l *Losses) Survived() int {
+	survived := l.Checked
+	for _, loss := range l.Losses {
+		if loss.Verdict != Survives {
+			survived--
+		}
+	}
+	return survived
+}
+
+// Summary is a sentence about all losses.
+func (l *Losses) Summary() string {
+	if l.Databases == 0 {
+		return "No database was found."
+	}
+
+	summary := fmt.Sprintf("The databases survive %d of %d losses.", l.Survived(), l.Checked)
+	if len(l.Unchecked) > 0 {
+		summary += " Not checked: " + strings.Join(l.Unchecked, "; ") + "."
+	}
+	return summary
+}
+
+// Failovers counts the shards that need a new primary.
+func (l *Loss) Failovers() int {
+	n := 0
+	for _, shard := range l.Shards {
+		if len(shard.Successors) > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// FirstProblem describes the worst effect of a loss, or is empty if it is survived.
+func (l *Loss) FirstProblem() string {
+	var shard, pod string
+	if len(l.Shards) > 0 && l.Shards[0].Problem() != "" {
+		shard = "shard " + l.Shards[0].Title() + ": " + l.Shards[0].Problem()
+	}
+	if len(l.Pods) > 0 && l.Pods[0].Verdict != Fits {
+		pod = "pod " + l.Pods[0].Pod + ": " + l.Pods[0].Reason
+	}
+
+	switch {
+	case l.Verdict == Survives:
+		return ""
+	case len(l.Shards) > 0 && l.Shards[0].Verdict() == l.Verdict:
+		return shard
+	}
+	return cmp.Or(pod, shard)
+}
+
+// Title names the shard, with its policy unless the name already shows that.
+func (s *ShardLoss) Title() string {
+	if strings.HasPrefix(s.Shard, s.Policy) {
+		return s.Shard
+	}
+	return s.Policy + "/" + s.Shard
+}
+
+// Problem is why the shard may not serve, or is empty.
+func (s *ShardLoss) Problem() string {
+	if s.Reason == "" && s.Peak != nil {
+		return s.Peak.Reason
+	}
+	return s.Reason
+}
+
+// Verdict is what the shard contributes to the verdict of its loss.
+func (s *ShardLoss) Verdict() LossVerdict {
+	switch {
+	case s.Writes == WritesStop:
+		return Outage
+	case s.Peak != nil && s.Peak.Verdict != Fits:
+		return s.Peak.Verdict.OfLoss()
+	case s.Writes == WritesUnknown:
+		return LossUnknown
+	}
+	return Survives
+}
+
+// OfLoss is what a pod or a peak with this verdict means for a loss.
+func (v FitVerdict) OfLoss() LossVerdict {
+	switch v {
+	case Fits:
+		return Survives
+	case FitUnknown:
+		return LossUnknown
+	}
+	return Degraded
 }

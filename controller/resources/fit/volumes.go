@@ -124,7 +124,7 @@ func (s *Search) bind(claim *corev1.PersistentVolumeClaim) boundClaim {
 		claim:       claim,
 		volume:      cluster.Storage.volumes[claim.Spec.VolumeName],
 		renewed:     s.renew(claim),
-		unreachable: fmt.Sprintf("the volume of claim %q cannot be used on the node", claim.Name),
+		unreachable: fmt.Sprintf("the volume of claim %q is elsewhere", claim.Name),
 	}
 
 	if b.volume.Spec.NodeAffinity != nil {

@@ -29,8 +29,9 @@ func (m *Model) Answer(ctx context.Context, without, pool string) (*query.Losses
 	}
 
 	reply := &query.Losses{
-		Time:   m.snapshot.Time,
-		Losses: []query.Loss{},
+		Time:      m.snapshot.Time,
+		Losses:    []query.Loss{},
+		Databases: m.countDatabases(),
 	}
 	domains, unchecked, err := m.domains(without, nodes)
 	if err != nil {

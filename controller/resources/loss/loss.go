@@ -51,6 +51,19 @@ func (m *Model) Concerns(n *fit.Node) bool {
 	return slices.ContainsFunc(m.exposed[n.Name], declared) || len(m.undeclared(n)) > 0
 }
 
+func (m *Model) countDatabases() int {
+	count := 0
+	for _, d := range m.snapshot.Databases {
+		if m.shows(d.Policy.Namespace) && len(d.Members) > 0 {
+			count++
+		}
+	}
+	for _, n := range m.snapshot.Nodes {
+		count += len(m.undeclared(n))
+	}
+	return count
+}
+
 // Simulate loses all nodes of a domain at once.
 func (m *Model) Simulate(d Domain) query.Loss {
 	lost := nodeSet{}
@@ -97,7 +110,7 @@ func (m *Model) shards(nodes []*fit.Node, lost nodeSet) []query.ShardLoss {
 
 	slices.SortFunc(rows, func(a, b query.ShardLoss) int {
 		return cmp.Or(
-			Compare(shardVerdict(&b), shardVerdict(&a)),
+			Compare(b.Verdict(), a.Verdict()),
 			cmp.Compare(a.Namespace, b.Namespace),
 			cmp.Compare(a.Policy, b.Policy),
 			cmp.Compare(a.Shard, b.Shard),
@@ -180,36 +193,14 @@ func recreationOrder(a, b *fit.Pod) int {
 func (m *Model) verdict(loss *query.Loss) query.LossVerdict {
 	verdicts := []query.LossVerdict{query.Survives}
 	for i := range loss.Shards {
-		verdicts = append(verdicts, shardVerdict(&loss.Shards[i]))
+		verdicts = append(verdicts, loss.Shards[i].Verdict())
 	}
 	for _, row := range loss.Pods {
 		if m.snapshot.Pod(row.Namespace, row.Pod).Member != nil {
-			verdicts = append(verdicts, fitVerdict(row.Verdict))
+			verdicts = append(verdicts, row.Verdict.OfLoss())
 		}
 	}
 	return slices.MaxFunc(verdicts, Compare)
-}
-
-func shardVerdict(row *query.ShardLoss) query.LossVerdict {
-	switch {
-	case row.Writes == query.WritesStop:
-		return query.Outage
-	case row.Writes == query.WritesUnknown:
-		return query.LossUnknown
-	case row.Peak != nil:
-		return fitVerdict(row.Peak.Verdict)
-	}
-	return query.Survives
-}
-
-func fitVerdict(v query.FitVerdict) query.LossVerdict {
-	switch v {
-	case query.Fits:
-		return query.Survives
-	case query.FitUnknown:
-		return query.LossUnknown
-	}
-	return query.Degraded
 }
 
 // Compare orders verdicts from the best to the worst.

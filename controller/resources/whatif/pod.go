@@ -20,6 +20,13 @@ import (
 
 // fitPod says where an existing pod can grow or move.
 func (s *Service) fitPod(ctx context.Context, q *question, name string, want *v1alpha1.FitRequest) (*query.Fit, error) {
+	for _, size := range query.SizesOf(want) {
+		err := size.Check()
+		if err != nil {
+			return nil, fmt.Errorf("invalid spec.fit.%s: %w", size.Name, err)
+		}
+	}
+
 	before, current, err := s.readPod(ctx, q, name)
 	if err != nil {
 		return nil, err

@@ -55,6 +55,7 @@ func (s Source) capacityPage(ctx context.Context, r request) (Main, error) {
 		h.Header(h.Class("title"), h.H1(text(capacityTitle+prefixed(": ", joined(namespace, spec.Pool)))), form),
 		h.P(h.B(text(result.Summary()))),
 		g.Map(result.Gaps(), note),
+		whatIfLinks(namespace),
 		capacityCharts(result),
 		capacityCard(r, "filling", fillingTable(result.Filling())),
 		capacityCard(r, "pools", placeTable("Pools", "Pool", result.Pools, poolCell)),

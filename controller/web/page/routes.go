@@ -34,6 +34,8 @@ func routes() []route {
 
 		{pattern: "/inspection", page: Source.inspectionPage, menu: "Inspection"},
 		{pattern: "/capacity", page: Source.capacityPage, menu: "Capacity"},
+		{pattern: "/capacity/fit", page: Source.fitPage},
+		{pattern: "/capacity/loss", page: Source.lossPage},
 		{pattern: "/records", page: Source.recordsPage, menu: "Records"},
 
 		{pattern: "/nodes", page: Source.nodesPage, menu: "Nodes", needs: SeesNodes},

@@ -22,6 +22,8 @@ hours. It changes nothing.
 In a namespace, it shows the instances and volumes of that namespace. -A and --pool cover all namespaces, and add
 pools, nodes and NUMA nodes. Each table has the first 10 entries, or all of them with -o wide.
 
+` + whatIfHelp + `
+
 The command requires the ClusterRole mooring-diagnose in the namespace. For -A and --pool, it requires that role in
 Mooring's own namespace.`
 
@@ -36,22 +38,31 @@ type options struct {
 // NewCommand returns the capacity command.
 func NewCommand(c *plugin.Client) *cobra.Command {
 	var o options
+	var question whatIf
 
 	cmd := &cobra.Command{
-		Use:   "capacity",
-		Short: "Show what runs out, and when",
+		Use:   "capacity [POD]",
+		Short: "Show what runs out, what fits, and what survives a loss",
 		Long:  help,
 		Example: "  " + c.Name + " capacity -n shop\n" +
 			"  " + c.Name + " capacity --pool databases -o wide\n" +
-			"  " + c.Name + " capacity -A --fail-within 30d",
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+			"  " + c.Name + " capacity -A --fail-within 30d\n" +
+			"  " + c.Name + " capacity orders-1 --memory 64Gi\n" +
+			"  " + c.Name + " capacity -f statefulset.yaml\n" +
+			"  " + c.Name + " capacity -A --without zone=each",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if asksWhatIf(cmd, args) {
+				return question.run(cmd, c, args, o.pool)
+			}
+
 			return o.run(cmd.Context(), c)
 		},
 	}
 
 	cmd.Flags().StringVar(&o.pool, "pool", "", "only the nodes of this NodePool, with the databases of all namespaces")
 	cmd.Flags().Var(&o.failWithin, "fail-within", "exit with status 1 if something can fill within this time, such as 30d, or has no forecast")
+	question.addFlags(cmd.Flags())
 
 	return cmd
 }

@@ -21,6 +21,13 @@ type printer struct {
 	err     error
 }
 
+func newPrinter(c *plugin.Client) *printer {
+	return &printer{
+		out:  c.Out,
+		wide: c.Format == "wide",
+	}
+}
+
 // section prints a table under a title, unless it is empty. rows prints the rows of one entry.
 func section[T any](p *printer, title string, head []string, entries []T, rows func(io.Writer, T)) {
 	if len(entries) == 0 || p.err != nil {
@@ -59,11 +66,7 @@ func (p *printer) paragraph(text string) {
 }
 
 func printCapacity(c *plugin.Client, result *query.Capacity) error {
-	p := &printer{
-		out:  c.Out,
-		wide: c.Format == "wide",
-	}
-
+	p := newPrinter(c)
 	p.paragraph(result.Summary())
 
 	section(p, "What fills first", []string{"KIND", "NAME", "RESOURCE", "PEAK", "CAPACITY", "PER DAY", "FULL", "BASED ON"}, result.Filling(), fillingRow)

@@ -1,0 +1,129 @@
+package capacity
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+// namesPerRow limits the nodes that a row of equal answers names.
+const namesPerRow = 3
+
+func requestedSize(flags *pflag.FlagSet) (*v1alpha1.FitRequest, error) {
+	request := &v1alpha1.FitRequest{}
+
+	for _, size := range query.SizesOf(request) {
+		flag := flags.Lookup(size.Name)
+		if !flag.Changed {
+			continue
+		}
+
+		err := size.Set(flag.Value.String())
+		if err != nil {
+			return nil, plugin.Invalidf("invalid --%s %q: %w", size.Name, flag.Value, err)
+		}
+	}
+
+	return request, nil
+}
+
+func askPod(ctx context.Context, c *plugin.Client, pod string, size *v1alpha1.FitRequest, pool string) error {
+	if pod == "" {
+		return plugin.Invalidf("the name of the POD is empty")
+	}
+
+	s, err := c.Open()
+	if err != nil {
+		return err
+	}
+
+	spec := v1alpha1.DiagnosticQuerySpec{
+		Type: v1alpha1.QueryFit,
+		Pod:  pod,
+		Pool: pool,
+		Fit:  size,
+	}
+	reply := &query.Fit{}
+
+	err = ask(ctx, c, s, s.Namespace, spec, reply)
+	if err != nil {
+		return err
+	}
+
+	err = c.Print(reply, func() error { return printNodes(c, pod, reply) })
+	if err != nil {
+		return err
+	}
+
+	return checkFits(reply, "pod "+screen.OneLine(pod))
+}
+
+func printNodes(c *plugin.Client, pod string, reply *query.Fit) error {
+	fmt.Fprintf(c.Out, "%s %s\n\n", screen.OneLine(pod), reply.Summary())
+
+	table := screen.Table(c.Out, "NODE", "POOL", "RESULT", "REASON")
+	own := reply.InPlace
+	if own != nil {
+		screen.Row(table, own.Node+" (in place)", own.Pool, own.Verdict, own.Reason)
+	}
+
+	for _, group := range groupNodes(reply.Nodes, c.Format == "wide") {
+		screen.Row(table, nodeNames(group), group[0].Pool, group[0].Verdict, group[0].Reason)
+	}
+
+	return table.Flush()
+}
+
+// groupNodes puts the nodes with the same pool and answer together, unless each gets a row.
+func groupNodes(nodes []query.NodeFit, rowForEach bool) [][]query.NodeFit {
+	var groups [][]query.NodeFit
+
+	for _, n := range nodes {
+		i := slices.IndexFunc(groups, func(group []query.NodeFit) bool {
+			return !rowForEach && group[0].Pool == n.Pool && group[0].FitAnswer == n.FitAnswer
+		})
+		if i < 0 {
+			groups = append(groups, []query.NodeFit{n})
+		} else {
+			groups[i] = append(groups[i], n)
+		}
+	}
+
+	return groups
+}
+
+func nodeNames(group []query.NodeFit) string {
+	var names []string
+	for _, n := range group[:min(len(group), namesPerRow)] {
+		names = append(names, n.Node)
+	}
+
+	if len(group) > namesPerRow {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(group)-namesPerRow)
+	}
+
+	return strings.Join(names, ", ")
+}
+
+func checkFits(reply *query.Fit, subject string) error {
+	switch {
+	case reply.Verdict == query.Fits:
+		return nil
+	case reply.Quota != "":
+		return plugin.Failf("%s does not fit: %s", subject, screen.OneLine(reply.Quota))
+	case reply.Verdict == query.FitsRebuilt:
+		return plugin.Failf("%s fits only with a new volume", subject)
+	case reply.Verdict == query.DoesNotFit:
+		return plugin.Failf("%s does not fit", subject)
+	}
+
+	return plugin.Failf("it is unknown whether %s fits", subject)
+}

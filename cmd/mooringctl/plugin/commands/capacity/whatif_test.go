@@ -1,0 +1,148 @@
+package capacity_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+	"sigs.k8s.io/yaml"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+const statefulSet = `apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: billing, namespace: pay}
+spec:
+  replicas: 3
+  template:
+    spec:
+      containers:
+      - {name: main, args: [hunter2], env: [{name: PASSWORD, value: hunter2}], resources: {limits: {cpu: 2, memory: 8Gi}}}
+  volumeClaimTemplates:
+  - {metadata: {name: data}, spec: {resources: {requests: {storage: 1Ti}}}}
+`
+
+// answer is what a command has sent and printed.
+type answer struct {
+	query  *v1alpha1.DiagnosticQuery
+	stdout string
+	stderr string
+	err    error
+}
+
+// askWith runs the capacity command against a controller with a reply in YAML.
+func askWith(t *testing.T, reply string, args ...string) answer {
+	var decoded any
+	require.NoError(t, yaml.Unmarshal([]byte(reply), &decoded))
+
+	var a answer
+	create := func(ctx context.Context, api client.WithWatch, o client.Object, options ...client.CreateOption) error {
+		require.NoError(t, api.Create(ctx, o, options...))
+
+		var err error
+		a.query = o.(*v1alpha1.DiagnosticQuery)
+		a.query.Status.Reply, err = query.Seal(a.query.Spec.PublicKey, decoded)
+
+		return err
+	}
+
+	cluster := plugintest.NewCluster(t, interceptor.Funcs{Create: create})
+	a.stdout, a.stderr, a.err = cluster.Run(t.Context(), append([]string{"capacity"}, args...)...)
+
+	return a
+}
+
+func fileWith(t *testing.T, content string) string {
+	path := filepath.Join(t.TempDir(), "new.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+
+	return path
+}
+
+func TestNodesWithTheSameAnswerShareARow(t *testing.T) {
+	reply := "{verdict: fits, inPlace: {node: own, verdict: does-not-fit, reason: full}, nodes: [{node: free, verdict: fits}"
+	for i := range 5 {
+		reply += fmt.Sprintf(", {node: n%d, verdict: does-not-fit, reason: a taint}", i)
+	}
+
+	reply += "]}"
+
+	a := askWith(t, reply, "pod/orders-0", "--memory", "64 GiB", "--cpu=1.5")
+	require.NoError(t, a.err)
+	require.Equal(t, "orders-0 64Gi 1500m", fmt.Sprint(a.query.Spec.Pod, " ", a.query.Spec.Fit.Memory, " ", a.query.Spec.Fit.CPU))
+	require.Equal(t, `orders-0 cannot grow in place. It can move to 1 other node.
+
+NODE                   POOL  RESULT        REASON
+own (in place)         -     does-not-fit  full
+free                   -     fits          -
+n0, n1, n2 and 2 more  -     does-not-fit  a taint
+`, a.stdout)
+	require.Contains(t, askWith(t, reply, "orders-0", "-o", "wide").stdout, "\nn4 ")
+}
+
+func TestOnlyFitsAndSurvivesPass(t *testing.T) {
+	for reply, want := range map[string]string{
+		"{verdict: rebuild}":                       "only with a new volume",
+		"{verdict: unknown}":                       "it is unknown whether pod orders-0 fits",
+		"{verdict: newer}":                         "it is unknown",
+		"{verdict: does-not-fit}":                  "does not fit",
+		"{verdict: does-not-fit, quota: too much}": "does not fit: too much",
+	} {
+		require.ErrorContains(t, askWith(t, reply, "orders-0").err, want)
+	}
+
+	require.NoError(t, askWith(t, "{databases: 1, checked: 9, losses: [{verdict: survives}]}", "--without=each").err)
+
+	for reply, want := range map[string]string{
+		"{databases: 1, checked: 9, losses: [{verdict: unknown}]}":  "1 of 9 losses",
+		"{databases: 1, checked: 1, losses: [{verdict: degraded}]}": "degraded",
+		"{databases: 1, checked: 2, unchecked: [some nodes]}":       "not checked: some nodes",
+		"{databases: 0, checked: 1, losses: [{verdict: survives}]}": "no database was found",
+	} {
+		require.ErrorContains(t, askWith(t, reply, "--without=each").err, want)
+	}
+}
+
+func TestAFileSendsOnlyItsConstraints(t *testing.T) {
+	others := "---\n{apiVersion: v1, kind: Secret, metadata: {name: login}, stringData: {password: hunter2}}\n" +
+		"---\n{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: reports}}\n"
+	saved := "\ufeff" + strings.ReplaceAll(statefulSet+others, "\n", "\r\n")
+
+	a := askWith(t, "{verdict: fits, pods: [{pod: billing-0, node: n1, verdict: fits}]}", "-f", fileWith(t, saved))
+	require.NoError(t, a.err)
+	require.Equal(t, "pay", a.query.Namespace)
+	require.Regexp(t, `"replicas":3.*"memory":"8Gi".*"storage":"1Ti"`, a.query.Spec.Fit.Workloads)
+	require.NotContains(t, a.query.Spec.Fit.Workloads, "hunter2")
+	require.Equal(t, "not checked: Cluster/reports\n", a.stderr)
+}
+
+func TestWrongQuestionsAreRejectedBeforeTheyAreSent(t *testing.T) {
+	changed := func(old, text string) string { return fileWith(t, strings.Replace(statefulSet, old, text, 1)) }
+
+	for want, args := range map[string][]string{
+		"need a POD":                 {"--memory=1Gi"},
+		"only one of":                {"orders-0", "--without=n1"},
+		"--without is empty":         {"--without= "},
+		"use -n instead":             {"orders-0", "-A"},
+		`invalid --memory "512m"`:    {"orders-0", "--memory=512m"},
+		`invalid --storage ""`:       {"orders-0", "--storage="},
+		`invalid --cpu "1e-9999999"`: {"orders-0", "--cpu=1e-9999999"},
+		"at most 1000":               {"-f", changed("replicas: 3", "replicas: 2000000000")},
+		"unknown field":              {"-f", changed("resources: {limits", "resource: {limits")},
+		"no StatefulSet":             {"-f", changed("apps/v1", "apps.kruise.io/v1")},
+		"--namespace is":             {"-f", fileWith(t, statefulSet), "-n", "shop"},
+	} {
+		a := askWith(t, "{}", args...)
+		require.ErrorContains(t, a.err, want)
+		require.Nil(t, a.query)
+	}
+}
