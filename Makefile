@@ -463,6 +463,10 @@ bench-ui: build ## the instance page for a day of history, and the fleet page fo
 	$(BUILD) ./cmd/test/bench/scale
 	bin/scale -nodes 400 -queries-only
 
+bench-fit: testbed ## what fits against kube-scheduler on 500 seeded clusters, and 20 losses of nodes
+	go test -tags $(TAGS),kube -count 1 -timeout 30m -v ./cmd/test/bench/fit -clusters 500
+	$(SCENARIO_TEST) -v -run '^TestBenchLosses$$'
+
 bench-scale: build ## the controller with 100 and 1,000 simulated nodes
 	@$(SETUP) kube
 	$(BUILD) ./cmd/test/bench/scale

@@ -222,12 +222,13 @@ func (s *lossSite) play(without string) {
 		text, _ := s.Admin().Try("mooring", "capacity", "--without", asked)
 		s.T.Logf("kubectl mooring capacity --without %s\n%s", asked, text)
 	}
-	predicted := s.expected(s.predict(without).Losses[0])
+	loss := s.predict(without).Losses[0]
+	predicted := s.expected(loss)
 
 	pods := s.lose(lossNodes()[without])
 	time.Sleep(lossSettles)
 	s.Eventually("the loss of "+without+" goes as predicted", func(c *assert.CollectT) {
-		assert.Equal(c, predicted, s.observe(pods))
+		assert.Equal(c, predicted, countContested(loss, s.observe(pods)))
 	})
 	s.T.Logf("right: without %s: %v", without, predicted)
 }
@@ -245,17 +246,31 @@ func (s *lossSite) expected(loss query.Loss) map[string]string {
 		}
 	}
 
-	placed := map[query.FitVerdict]string{
-		query.Fits:        "scheduled",
-		query.FitsRebuilt: "Pending",
-		query.DoesNotFit:  "Pending",
-	}
 	for _, pod := range loss.Pods {
-		if testbed.Get[corev1.Pod](s.Bed, pod.Pod).Labels["app"] == "cache" {
-			expected[pod.Pod] = placed[pod.Verdict]
+		switch {
+		case testbed.Get[corev1.Pod](s.Bed, pod.Pod).Labels["app"] != "cache":
+		case pod.Verdict == query.Fits, pod.Contested && pod.Node != "":
+			expected[pod.Pod] = "scheduled"
+		case pod.Verdict != query.FitUnknown:
+			expected[pod.Pod] = "Pending"
 		}
 	}
-	return expected
+	return countContested(loss, expected)
+}
+
+// countContested drops the names of the pods that race for the same places. How many of them lose is still compared.
+func countContested(loss query.Loss, states map[string]string) map[string]string {
+	var contested []string
+	for _, pod := range loss.Pods {
+		state, found := states[pod.Pod]
+		if pod.Contested && found {
+			contested = append(contested, state)
+			delete(states, pod.Pod)
+		}
+	}
+	slices.Sort(contested)
+	states["contested"] = strings.Join(contested, " ")
+	return states
 }
 
 // lose cuts the power of nodes, and deletes their pods of StatefulSets by force. It returns the names of those.

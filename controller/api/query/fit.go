@@ -88,6 +88,8 @@ type PodFit struct {
 	Pod       string `json:"pod"`
 	Node      string `json:"node,omitempty"`
 	FitAnswer
+	// Contested is true for the lost pods that each fit, but not all together. Their order decides which stay Pending.
+	Contested bool `json:"contested,omitempty"`
 }
 
 // MaxNewPods limits the pods of Workloads.

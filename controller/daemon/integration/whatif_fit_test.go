@@ -276,6 +276,14 @@ func (w *world) placeSet(replicas int, container string) *query.Fit {
 	return w.askFit("", v1alpha1.FitRequest{Workloads: string(encoded)})
 }
 
+func podRows(pods []query.PodFit) []string {
+	var rows []string
+	for _, pod := range pods {
+		rows = append(rows, fmt.Sprintf("%s %s %s: %s", pod.Pod, pod.Node, pod.Verdict, pod.Reason))
+	}
+	return rows
+}
+
 func TestTheReplicasOfANewDatabaseShareWhatIsFree(t *testing.T) {
 	w := newWorld(t)
 	w.addNodes("x", "z")
@@ -283,8 +291,12 @@ func TestTheReplicasOfANewDatabaseShareWhatIsFree(t *testing.T) {
 
 	reply := w.placeSet(4, "resources: {}")
 	require.Equal(t, query.DoesNotFit, reply.Verdict)
-	require.Equal(t, "[{db billing-0 x {fits }} {db billing-1 z {fits }} {db billing-2 x {fits the node has another member of the shard}} "+
-		"{db billing-3  {does-not-fit not enough free space in storage class lvm (2 nodes)}}]", fmt.Sprint(reply.Pods))
+	require.Equal(t, []string{
+		"billing-0 x fits: ",
+		"billing-1 z fits: ",
+		"billing-2 x fits: the node has another member of the shard",
+		"billing-3  does-not-fit: not enough free space in storage class lvm (2 nodes)",
+	}, podRows(reply.Pods))
 
 	require.Equal(t, query.Fits, w.placeSet(2, "resources: {limits: {memory: 40Gi}}").Verdict)
 	require.Equal(t, query.DoesNotFit, w.placeSet(3, "resources: {limits: {memory: 40Gi}}").Verdict, "a limit is also the request")

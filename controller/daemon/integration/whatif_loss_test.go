@@ -187,12 +187,30 @@ func TestOtherTenantsTakeCapacityButStayHidden(t *testing.T) {
 
 	loss := w.lose("n2")
 	require.Equal(t, query.Degraded, loss.Verdict)
-	require.Contains(t, loss.FirstProblem(), "not enough unrequested memory (1 node)")
+	require.Contains(t, loss.FirstProblem(), "pod pg-2: it competes with other lost pods")
 	require.NotContains(t, fmt.Sprint(loss), "hidden")
 
 	all, err := w.askLoss("", "n2")
 	require.NoError(t, err)
 	require.Regexp(t, "hidden-0.* no DatabasePolicy declares it.* hidden-1", fmt.Sprint(all.Losses))
+}
+
+func TestNoPodFitsThatAnotherOrderWouldLeavePending(t *testing.T) {
+	w := newWorld(t)
+	w.addMember(3)
+	w.addNodes("n0", "n1", "n2", "n3", "spare")
+	for i, memory := range []string{"30Gi", "30Gi", "30Gi", "1Gi"} {
+		pod := w.pod(i)
+		pod.Spec.Containers[0].Resources.Requests = cpuAndMemory("1", memory)
+		w.update(pod)
+	}
+
+	var verdicts []query.FitVerdict
+	for _, pod := range w.lose("n0,n1,n2,n3").Pods {
+		verdicts = append(verdicts, pod.Verdict)
+		require.Equal(t, pod.Pod != "pg-3", pod.Contested, pod.Pod)
+	}
+	require.Equal(t, []query.FitVerdict{query.DoesNotFit, query.FitUnknown, query.FitUnknown, query.Fits}, verdicts)
 }
 
 func TestEachNodeRackOrZoneInTurn(t *testing.T) {

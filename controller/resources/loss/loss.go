@@ -138,58 +138,6 @@ func (m *Model) undeclared(n *fit.Node) []query.ShardLoss {
 	return rows
 }
 
-// recreate finds new nodes for the lost pods.
-func (m *Model) recreate(nodes []*fit.Node) []query.PodFit {
-	plan := fit.NewPlan(m.snapshot.Cluster)
-	var pods []*fit.Pod
-	for _, n := range nodes {
-		plan.Lose(n)
-		for _, pod := range n.Pods {
-			if pod.Member != nil || pod.IsReplaced() {
-				pods = append(pods, pod)
-			}
-		}
-	}
-	slices.SortFunc(pods, recreationOrder)
-
-	var rows []query.PodFit
-	for _, pod := range pods {
-		row := plan.Place(fit.Request{
-			Pod:     pod,
-			Purpose: fit.Recreate,
-		})
-		if row.Verdict == query.Fits && pod.Owner == "" {
-			row.Reason = cmp.Or(row.Reason, "no controller recreates the pod")
-		}
-		if m.shows(pod.Namespace) && (pod.Member != nil || row.Node == "") {
-			rows = append(rows, row)
-		}
-	}
-
-	slices.SortFunc(rows, func(a, b query.PodFit) int {
-		return cmp.Or(fit.Compare(b.FitAnswer, a.FitAnswer), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod))
-	})
-	return rows
-}
-
-// recreationOrder puts databases after other pods of the same priority. A Deployment replaces a pod at once, while a
-// StatefulSet waits until the old one is deleted by force.
-func recreationOrder(a, b *fit.Pod) int {
-	turn := func(pod *fit.Pod) int {
-		if pod.Member == nil {
-			return 0
-		}
-		return 1
-	}
-	return cmp.Or(
-		cmp.Compare(b.Priority, a.Priority),
-		cmp.Compare(turn(a), turn(b)),
-		cmp.Compare(b.Requests.Memory, a.Requests.Memory),
-		cmp.Compare(a.Namespace, b.Namespace),
-		cmp.Compare(a.Name, b.Name),
-	)
-}
-
 func (m *Model) verdict(loss *query.Loss) query.LossVerdict {
 	verdicts := []query.LossVerdict{query.Survives}
 	for i := range loss.Shards {

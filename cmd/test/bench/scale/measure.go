@@ -81,6 +81,10 @@ func (m *measurement) run(ctx context.Context) error {
 	if err := m.capacity(ctx); err != nil {
 		return err
 	}
+	err = m.losses(ctx)
+	if err != nil {
+		return err
+	}
 	if err := m.fleetPage(ctx); err != nil || m.queriesOnly {
 		return err
 	}
