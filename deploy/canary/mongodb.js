@@ -1,16 +1,21 @@
-// The canary's login. Replace the password, and run this with mongosh on the primary.
-// The role lets the canary read the default write concern.
-db.getSiblingDB("admin").createRole({
-  role: "mooring_canary",
-  privileges: [{ resource: { cluster: true }, actions: ["getDefaultRWConcern"] }],
-  roles: [],
-});
-function ownPassword(password) {
+// The canary's login. Run it with mongosh on the primary, with a password of your own.
+function setPassword(password) {
   if (password === ["choose", "one"].join(" ")) throw new Error("set your own password in this script");
-  return password;
+  const admin = db.getSiblingDB("admin");
+  if (admin.getUser("mooring_canary")) {
+    admin.changeUserPassword("mooring_canary", password);
+  } else {
+    admin.createUser({ user: "mooring_canary", pwd: password, roles: [] });
+  }
 }
-db.getSiblingDB("admin").createUser({
-  user: "mooring_canary",
-  pwd: ownPassword("choose one"),
-  roles: [{ role: "readWrite", db: "mooring_canary" }, "mooring_canary"],
-});
+setPassword("choose one");
+
+// The role lets the canary read the default write concern.
+if (!db.getSiblingDB("admin").getRole("mooring_canary")) {
+  db.getSiblingDB("admin").createRole({
+    role: "mooring_canary",
+    privileges: [{ resource: { cluster: true }, actions: ["getDefaultRWConcern"] }],
+    roles: [],
+  });
+}
+db.getSiblingDB("admin").grantRolesToUser("mooring_canary", [{ role: "readWrite", db: "mooring_canary" }, "mooring_canary"]);

@@ -1,13 +1,14 @@
--- The canary's login and table for MySQL. Replace the password, and run this on the primary.
+-- The canary's login and table for MySQL. Run it on the primary, with a password of your own.
 -- Grant nothing that bypasses read_only, such as SUPER. The canary rejects such a login.
 SET @password = 'choose one';
+SET @exists = EXISTS (SELECT 1 FROM mysql.user WHERE User = 'mooring_canary' AND Host = '%');
 SET @statement = IF(@password IN ('', CONCAT('choose', ' one')), 'Error: set your own password in this script',
-  CONCAT('CREATE USER mooring_canary IDENTIFIED BY ', QUOTE(@password), ' WITH MAX_USER_CONNECTIONS 16'));
+  CONCAT(IF(@exists, 'ALTER', 'CREATE'), ' USER mooring_canary IDENTIFIED BY ', QUOTE(@password), ' WITH MAX_USER_CONNECTIONS 16'));
 PREPARE create_account FROM @statement;
 EXECUTE create_account;
 SET @password = NULL, @statement = NULL;
-CREATE DATABASE mooring_canary;
-CREATE TABLE mooring_canary.mooring_canary (
+CREATE DATABASE IF NOT EXISTS mooring_canary;
+CREATE TABLE IF NOT EXISTS mooring_canary.mooring_canary (
   experiment varchar(64),
   number bigint,
   probes bigint NOT NULL DEFAULT 0,

@@ -1,4 +1,4 @@
--- The canary's login and table. Replace the password, and run this with psql on the primary.
+-- The canary's login and table. Run it with psql on the primary, with a password of your own.
 -- pg_hba.conf must allow the login from the pod network on every instance.
 DO $$
 DECLARE
@@ -7,11 +7,14 @@ BEGIN
   IF own_password IN ('', 'choose' || ' one') THEN
     RAISE 'set your own password in this script';
   END IF;
-  EXECUTE format('CREATE ROLE mooring_canary LOGIN PASSWORD %L CONNECTION LIMIT 16', own_password);
+  IF to_regrole('mooring_canary') IS NULL THEN
+    CREATE ROLE mooring_canary CONNECTION LIMIT 16;
+  END IF;
+  EXECUTE format('ALTER ROLE mooring_canary LOGIN PASSWORD %L', own_password);
 END $$;
-CREATE DATABASE mooring_canary;
+SELECT 'CREATE DATABASE mooring_canary' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'mooring_canary') \gexec
 \connect mooring_canary
-CREATE TABLE mooring_canary (
+CREATE TABLE IF NOT EXISTS mooring_canary (
   experiment text,
   number bigint,
   probes bigint NOT NULL DEFAULT 0,

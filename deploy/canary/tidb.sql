@@ -1,12 +1,13 @@
--- The canary's login and table for TiDB. Replace the password, and run this on any server.
+-- The canary's login and table for TiDB. Run it on any server, with a password of your own.
 SET @password = 'choose one';
+SET @exists = EXISTS (SELECT 1 FROM mysql.user WHERE User = 'mooring_canary' AND Host = '%');
 SET @statement = IF(@password IN ('', CONCAT('choose', ' one')), 'Error: set your own password in this script',
-  CONCAT('CREATE USER mooring_canary IDENTIFIED BY ', QUOTE(@password)));
+  CONCAT(IF(@exists, 'ALTER', 'CREATE'), ' USER mooring_canary IDENTIFIED BY ', QUOTE(@password)));
 PREPARE create_account FROM @statement;
 EXECUTE create_account;
 SET @password = NULL, @statement = NULL;
-CREATE DATABASE mooring_canary;
-CREATE TABLE mooring_canary.mooring_canary (
+CREATE DATABASE IF NOT EXISTS mooring_canary;
+CREATE TABLE IF NOT EXISTS mooring_canary.mooring_canary (
   experiment varchar(64),
   number bigint,
   PRIMARY KEY (experiment, number)

@@ -1,6 +1,4 @@
--- Creates the account for active probes on PostgreSQL. Replace the password, and run this on the primary.
--- The probe needs no privileges to read the server's role and its replication lag in seconds.
--- With pg_read_all_stats, it also reads the lag in bytes from the WAL receiver.
+-- Creates the account for active probes on PostgreSQL. Run it on the primary, with a password of your own.
 DO $$
 DECLARE
   own_password text := 'choose one';
@@ -8,8 +6,16 @@ BEGIN
   IF own_password IN ('', 'choose' || ' one') THEN
     RAISE 'set your own password in this script';
   END IF;
-  EXECUTE format('CREATE ROLE mooring LOGIN PASSWORD %L CONNECTION LIMIT 2', own_password);
+  IF to_regrole('mooring') IS NULL THEN
+    CREATE ROLE mooring CONNECTION LIMIT 2;
+  END IF;
+  EXECUTE format('ALTER ROLE mooring LOGIN PASSWORD %L', own_password);
 END $$;
+
+-- feature: probe
+-- The probe needs no privileges to read the server's role and its replication lag in seconds.
+-- With pg_read_all_stats, it also reads the lag in bytes, wait events and the statements of other sessions.
+-- check: SELECT pg_has_role('pg_read_all_stats', 'USAGE')
 GRANT pg_read_all_stats TO mooring;
 -- Allow password logins in pg_hba.conf, before any line with peer or ident. The agent prefers the Unix socket, and
 -- needs the second line only if the server has none:
@@ -24,8 +30,12 @@ GRANT pg_read_all_stats TO mooring;
 -- Required only for the fault table-lock, together with USAGE on the table's schema:
 -- GRANT UPDATE ON public.orders TO mooring;
 
+-- feature: heartbeat
 -- Required only for the heartbeat (write mode Replicated). Run this in the policy's probe.database.
-CREATE SCHEMA mooring;
-CREATE TABLE mooring.heartbeat (id text PRIMARY KEY, ts timestamptz NOT NULL, seq bigint NOT NULL);
+CREATE SCHEMA IF NOT EXISTS mooring;
+CREATE TABLE IF NOT EXISTS mooring.heartbeat (id text PRIMARY KEY, ts timestamptz NOT NULL, seq bigint NOT NULL);
+-- check: SELECT has_schema_privilege(to_regnamespace('mooring'), 'USAGE')
 GRANT USAGE ON SCHEMA mooring TO mooring;
+-- check: SELECT bool_and(has_table_privilege(oid, privilege)) FROM pg_class, unnest(ARRAY['SELECT', 'INSERT', 'UPDATE']) privilege
+--   WHERE relname = 'heartbeat' AND relnamespace = to_regnamespace('mooring')
 GRANT SELECT, INSERT, UPDATE ON mooring.heartbeat TO mooring;

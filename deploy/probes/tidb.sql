@@ -1,14 +1,18 @@
--- Creates the account for active probes on TiDB. Replace the password, and run this on any server.
+-- Creates the account for active probes on TiDB. Run it on any server, with a password of your own.
 -- The probe connects over TCP on loopback, and never uses the Unix socket.
 -- TiDB counts failed logins across servers, so FAILED_LOGIN_ATTEMPTS must exceed their number.
 SET @password = 'choose one';
+SET @exists = EXISTS (SELECT 1 FROM mysql.user WHERE User = 'mooring' AND Host = '127.0.0.1');
 SET @statement = IF(@password IN ('', CONCAT('choose', ' one')), 'Error: set your own password in this script',
-  CONCAT('CREATE USER mooring@`127.0.0.1` IDENTIFIED BY ', QUOTE(@password), ', mooring@`::1` IDENTIFIED BY ', QUOTE(@password)));
+  CONCAT(IF(@exists, 'ALTER', 'CREATE'), ' USER mooring@`127.0.0.1` IDENTIFIED BY ', QUOTE(@password),
+    ', mooring@`::1` IDENTIFIED BY ', QUOTE(@password)));
 PREPARE create_account FROM @statement;
 EXECUTE create_account;
 SET @password = NULL, @statement = NULL;
 
+-- feature: probe
 -- To identify blocking sessions and count errors. PROCESS also lets the account read the statements of other sessions.
+-- check: SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN ('PROCESS')
 GRANT PROCESS ON *.* TO mooring@'127.0.0.1', mooring@'::1';
 -- For metadata locks:
 GRANT SELECT ON mysql.tidb_mdl_view TO mooring@'127.0.0.1', mooring@'::1';
@@ -17,11 +21,14 @@ GRANT SELECT ON mysql.tidb_ddl_job TO mooring@'127.0.0.1', mooring@'::1';
 -- Required only for the fault table-lock:
 -- GRANT SELECT, LOCK TABLES ON shop.* TO mooring@'127.0.0.1', mooring@'::1';
 
+-- feature: heartbeat
 -- Required only for the heartbeat (write mode Replicated).
-CREATE DATABASE mooring;
-CREATE TABLE mooring.heartbeat (
+CREATE DATABASE IF NOT EXISTS mooring;
+CREATE TABLE IF NOT EXISTS mooring.heartbeat (
   id varchar(255) PRIMARY KEY,
   ts timestamp(6) NOT NULL DEFAULT current_timestamp(6),
   seq bigint unsigned NOT NULL
 );
+-- check: SELECT COUNT(DISTINCT PRIVILEGE_TYPE) = 3 FROM information_schema.TABLE_PRIVILEGES
+--   WHERE TABLE_SCHEMA = 'mooring' AND TABLE_NAME = 'heartbeat' AND PRIVILEGE_TYPE IN ('SELECT', 'INSERT', 'UPDATE')
 GRANT SELECT, INSERT, UPDATE ON mooring.heartbeat TO mooring@'127.0.0.1', mooring@'::1';

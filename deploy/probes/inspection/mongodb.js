@@ -5,4 +5,5 @@
 db.getSiblingDB("admin").runCommand({"createRole": "mooringInspect", "roles": [], "privileges": [
   {"resource": {"db": "", "collection": ""}, "actions": ["listCollections", "viewRole"]}
 ]});
+// check: {"rolesInfo": 1}
 db.getSiblingDB("admin").runCommand({"grantRolesToUser": "mooring", "roles": ["mooringInspect"]});

@@ -2,11 +2,24 @@
 -- database, after ../postgresql.sql. The account can read no row and no password hash.
 -- It logs in to every database to list the tables, so pg_hba.conf must admit it to all of them.
 
--- Inspections use a connection of their own, as plans do. Skip this if you have raised the limit further.
-ALTER ROLE mooring CONNECTION LIMIT 4;
+-- Inspections use a connection of their own, as plans do.
+-- missing: SELECT '', 'ALTER ROLE mooring CONNECTION LIMIT 4;' FROM pg_roles
+--   WHERE rolname = current_user AND rolconnlimit BETWEEN 1 AND 3
+-- missing: SELECT datname, format('GRANT CONNECT ON DATABASE %I TO mooring;', datname) FROM pg_database
+--   WHERE datallowconn AND NOT datistemplate AND NOT has_database_privilege(oid, 'CONNECT') LIMIT 200
+DO $$ BEGIN
+  IF EXISTS (SELECT FROM pg_roles WHERE rolname = 'mooring' AND rolconnlimit BETWEEN 1 AND 3) THEN
+    ALTER ROLE mooring CONNECTION LIMIT 4;
+  END IF;
+  IF NOT has_database_privilege('mooring', current_database(), 'CONNECT') THEN
+    EXECUTE format('GRANT CONNECT ON DATABASE %I TO mooring', current_database());
+  END IF;
+END $$;
 
 -- Returns pg_hba.conf without the options, which can contain the password of an LDAP or RADIUS server.
 CREATE SCHEMA IF NOT EXISTS mooring;
+ALTER SCHEMA mooring OWNER TO CURRENT_USER;
+-- check: SELECT has_schema_privilege(to_regnamespace('mooring'), 'USAGE')
 GRANT USAGE ON SCHEMA mooring TO mooring;
 CREATE OR REPLACE FUNCTION mooring.client_rules()
 RETURNS TABLE (type text, database text[], user_name text[], address text, netmask text, auth_method text)

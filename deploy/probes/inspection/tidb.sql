@@ -2,6 +2,8 @@
 -- read no row and no password hash.
 
 -- REFERENCES shows the definitions and sizes of tables, but no rows. PROCESS shows who is connected.
+-- check: SELECT COUNT(DISTINCT PRIVILEGE_TYPE) = 2 FROM information_schema.USER_PRIVILEGES
+--   WHERE PRIVILEGE_TYPE IN ('REFERENCES', 'PROCESS')
 GRANT REFERENCES, PROCESS ON *.* TO mooring@'127.0.0.1', mooring@'::1';
 GRANT SELECT ON mysql.stats_meta TO mooring@'127.0.0.1', mooring@'::1';
 

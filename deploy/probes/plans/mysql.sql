@@ -1,5 +1,5 @@
--- Execution plans and index advice (spec.probe.plans) for MySQL and MariaDB. Run it on the primary, after ../mysql.sql,
--- and replace shop with each database whose statements are to be planned.
+-- Execution plans and index advice (spec.probe.plans) for MySQL and MariaDB. Run it on the primary, after ../mysql.sql.
+-- By hand, replace shop with each database whose statements are to be planned.
 --
 -- CAN THE ACCOUNT READ ROWS? Yes. EXPLAIN needs SELECT, and prints the values of rows that it finds by a unique key, so a
 -- stored procedure would not prevent that. Mooring passes no value on. The account cannot write.
@@ -8,8 +8,22 @@
 -- mode, GRANT would create one that has none in MariaDB and MySQL 5.7.
 SET SESSION sql_mode = IF(VERSION() REGEXP '^5[.]|MariaDB', CONCAT(@@sql_mode, ',NO_AUTO_CREATE_USER'), @@sql_mode);
 
--- Plans use a connection of their own, so the limit must be at least 3. Skip this if you have raised it further.
-ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 3;
+-- Plans use a connection of their own, so the limit must be at least 3.
+-- check: SELECT @@max_user_connections NOT BETWEEN 1 AND 2 => ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 3;
+SET @statement = IF(EXISTS (SELECT 1 FROM mysql.user WHERE max_user_connections BETWEEN 1 AND 2
+    AND CONCAT(User, '@', Host) = REPLACE('mooring@localhost', '`', '')),
+  'ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 3', 'DO 0');
+PREPARE raise_limit FROM @statement;
+EXECUTE raise_limit;
+
+-- To report the databases that lack the next grant:
+-- check: SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN ('SHOW DATABASES', 'REFERENCES', 'SELECT')
+GRANT SHOW DATABASES ON *.* TO mooring@localhost;
+-- missing: SELECT SCHEMA_NAME, CONCAT('GRANT SELECT, SHOW VIEW ON `', REPLACE(SCHEMA_NAME, '`', '``'), '`.* TO mooring@localhost;')
+--   FROM information_schema.SCHEMATA
+--   WHERE NOT EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'SELECT')
+--   AND NOT EXISTS (SELECT 1 FROM information_schema.SCHEMA_PRIVILEGES WHERE PRIVILEGE_TYPE = 'SELECT' AND SCHEMA_NAME LIKE TABLE_SCHEMA)
+--   LIMIT 1000
 GRANT SELECT, SHOW VIEW ON shop.* TO mooring@localhost;
 -- For the age of statistics:
 GRANT SELECT ON mysql.innodb_table_stats TO mooring@localhost;

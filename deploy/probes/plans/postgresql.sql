@@ -5,8 +5,19 @@
 -- CAN THE ACCOUNT READ ROWS? Not directly. It gets no privilege on any table, only a function that returns a plan. But
 -- estimates reveal how common a value is, so someone with the password could work out values of the tables granted below.
 
--- Plans use a connection of their own, so the limit must be at least 3. Skip this if you have raised it further.
-ALTER ROLE mooring CONNECTION LIMIT 3;
+-- Plans use a connection of their own, so the limit must be at least 3.
+-- missing: SELECT '', 'ALTER ROLE mooring CONNECTION LIMIT 3;' FROM pg_roles
+--   WHERE rolname = current_user AND rolconnlimit IN (1, 2)
+-- missing: SELECT datname, format('GRANT CONNECT ON DATABASE %I TO mooring;', datname) FROM pg_database
+--   WHERE datallowconn AND NOT datistemplate AND NOT has_database_privilege(oid, 'CONNECT') LIMIT 200
+DO $$ BEGIN
+  IF EXISTS (SELECT FROM pg_roles WHERE rolname = 'mooring' AND rolconnlimit IN (1, 2)) THEN
+    ALTER ROLE mooring CONNECTION LIMIT 3;
+  END IF;
+  IF NOT has_database_privilege('mooring', current_database(), 'CONNECT') THEN
+    EXECUTE format('GRANT CONNECT ON DATABASE %I TO mooring', current_database());
+  END IF;
+END $$;
 
 DO $$ BEGIN
   IF to_regrole('mooring_planner') IS NULL THEN
@@ -18,10 +29,32 @@ DO $$ BEGIN
 END $$;
 
 -- EXPLAIN needs the privileges of the statement, and mooring_planner has them. Give it no role or attribute.
--- Repeat these for each schema of the application. In the last, add FOR ROLE with the role that creates its tables.
-GRANT USAGE ON SCHEMA public TO mooring_planner;
-GRANT SELECT ON ALL TABLES IN SCHEMA public TO mooring_planner;
-ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO mooring_planner;
+-- It may read the tables of every schema, and those that their present owners create later.
+-- missing: SELECT current_database(), format('GRANT USAGE ON SCHEMA %I TO mooring_planner;', nspname) FROM pg_namespace
+--   WHERE nspname !~ '^(pg_.*|information_schema|mooring)$'
+--   AND NOT has_schema_privilege(to_regrole('mooring_planner'), oid, 'USAGE') LIMIT 20
+-- missing: SELECT DISTINCT current_database(), format('GRANT SELECT ON ALL TABLES IN SCHEMA %I TO mooring_planner;', nspname)
+--   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+--   WHERE nspname !~ '^(pg_.*|information_schema|mooring)$' AND relkind IN ('r', 'p', 'v', 'm', 'f')
+--   AND NOT has_table_privilege(to_regrole('mooring_planner'), c.oid, 'SELECT') LIMIT 20
+DO $$
+DECLARE
+  app record;
+  creator name;
+BEGIN
+  FOR app IN SELECT oid, nspname, nspowner FROM pg_namespace WHERE nspname !~ '^(pg_.*|information_schema|mooring)$' LOOP
+    EXECUTE format('GRANT USAGE ON SCHEMA %I TO mooring_planner', app.nspname);
+    EXECUTE format('GRANT SELECT ON ALL TABLES IN SCHEMA %I TO mooring_planner', app.nspname);
+    FOR creator IN
+      SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_' AND (rolname = current_user OR oid = app.nspowner
+        OR oid IN (SELECT relowner FROM pg_class WHERE relnamespace = app.oid)
+        OR oid = (SELECT datdba FROM pg_database WHERE datname = current_database()))
+    LOOP
+      EXECUTE format('ALTER DEFAULT PRIVILEGES FOR ROLE %I IN SCHEMA %I GRANT SELECT ON TABLES TO mooring_planner',
+        creator, app.nspname);
+    END LOOP;
+  END LOOP;
+END $$;
 -- Other writes are planned as queries. Only MERGE and writes inside WITH need this grant:
 -- GRANT INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO mooring_planner;
 
@@ -31,6 +64,7 @@ ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO mooring_plan
 
 CREATE SCHEMA IF NOT EXISTS mooring;
 ALTER SCHEMA mooring OWNER TO CURRENT_USER;
+-- check: SELECT has_schema_privilege(to_regnamespace('mooring'), 'USAGE')
 GRANT USAGE ON SCHEMA mooring TO mooring, mooring_planner;
 DROP FUNCTION IF EXISTS mooring.explain(text, text, text[]);
 
@@ -202,6 +236,8 @@ ALTER FUNCTION mooring.objection OWNER TO CURRENT_USER;
 ALTER FUNCTION mooring.explain OWNER TO mooring_planner;
 REVOKE ALL ON FUNCTION mooring.named, mooring.objection, mooring.explain FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION mooring.named, mooring.objection TO mooring_planner;
+-- check: SELECT bool_or(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc
+--   WHERE proname = 'explain' AND pronamespace = to_regnamespace('mooring') AND pronargs > 3
 GRANT EXECUTE ON FUNCTION mooring.explain TO mooring;
 
 -- To confirm advice. Hypothetical indexes exist only in the memory of Mooring's session.
