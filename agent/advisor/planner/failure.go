@@ -42,7 +42,7 @@ var (
 	errLocked = &Failure{Reason: "one of its tables is locked, as by DDL, and Mooring does not wait: see the blockers in sessions",
 		Kind: Passing}
 	errDenied = &Failure{Reason: "the probe's account lacks a privilege on its tables or functions: " +
-		"run the script for this engine in deploy/probes/plans", Kind: Denied}
+		"`kubectl mooring login` names the grant, and prints the script of deploy/probes/plans", Kind: Denied}
 	errWrites = &Failure{Reason: "it calls a function that would write while the statement is planned, " +
 		"which Mooring's read-only session prevents"}
 	errNoTable = &Failure{Reason: "the server does not know one of its tables or columns: " +

@@ -7,7 +7,7 @@ import (
 )
 
 var errNoHelper = &Failure{Reason: "its database lacks the current function mooring.explain: " +
-	"run deploy/probes/plans/postgresql.sql there as a superuser", Kind: Denied}
+	"run deploy/probes/plans/postgresql.sql there as a superuser, or the script of `kubectl mooring login`", Kind: Denied}
 
 // postgresObjection is what mooring.explain returns instead of a plan. Object and Owner are names from the catalog.
 type postgresObjection struct{ Declined, Object, Owner string }

@@ -67,10 +67,16 @@ type Login struct {
 	// settings contains the probe's settings for a login without a password. It is part of the fingerprint,
 	// so changing the settings allows another attempt after a rejection.
 	settings string
+	// other is the second password of a rotation, and pendingUntil the time in KeyPendingUntil.
+	other        []byte
+	pendingUntil time.Time
 }
 
-// wipe overwrites the password.
-func (l *Login) wipe() { clear(l.Password) }
+// wipe overwrites the passwords.
+func (l *Login) wipe() {
+	clear(l.Password)
+	clear(l.other)
+}
 
 // login returns the credentials for a target.
 func (p *Prober) login(ctx context.Context, t Target) (*Login, error) {

@@ -211,7 +211,7 @@ func (w *worker) cannotLogIn(f *Failure, greeted bool) {
 // recordLateRejection records a login rejection that arrived while the connection was closing.
 func (w *worker) recordLateRejection(c *call) {
 	var f *Failure
-	if w.session == nil && c.out.session == nil && errors.As(c.out.err, &f) && f.Reason == ReasonAuth && !w.switchesToTCP(f) {
+	if w.session == nil && c.out.session == nil && errors.As(c.out.err, &f) && f.Reason == ReasonAuth && !w.switchesToTCP(f) && !w.switchesPassword(f) {
 		w.loginRejected(f)
 	}
 }

@@ -22,6 +22,10 @@ const (
 	KeyUsername = "username"
 	KeyPassword = "password"
 	KeyCA       = "ca.crt"
+	// KeyPrevious is tried if the server rejects KeyPassword.
+	KeyPrevious = "previous-password"
+	// KeyPendingUntil is the time until which the probe repeats a rejected login, because the account is being created.
+	KeyPendingUntil = "pending-until"
 )
 
 // LoginOf copies the credentials from a secret's data, and then overwrites all values in data.
@@ -30,7 +34,9 @@ func LoginOf(data map[string][]byte, tls string) (*Login, error) {
 		Username: string(data[KeyUsername]),
 		Password: slices.Clone(data[KeyPassword]),
 		CA:       slices.Clone(data[KeyCA]),
+		other:    slices.Clone(data[KeyPrevious]),
 	}
+	l.pendingUntil, _ = time.Parse(time.RFC3339, string(data[KeyPendingUntil])) // the key is optional
 	_, hasUser := data[KeyUsername]
 	for _, v := range data {
 		clear(v)

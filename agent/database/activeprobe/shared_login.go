@@ -30,6 +30,15 @@ type Loan struct {
 	OnRequest func() `json:"-"`
 	// secret is the fingerprint of the credentials. Send omits it.
 	secret string
+	// onSwap, if set, is called when only the other password of a rotation has worked.
+	onSwap func()
+}
+
+// loanHeader precedes the passwords that Send writes.
+type loanHeader struct {
+	*Loan
+	// OtherBytes is the length of the other password of a rotation, which comes first.
+	OtherBytes int
 }
 
 // Wipe overwrites the password.
@@ -73,7 +82,7 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 		t.own = w.own
 	}
 	l := &Loan{Target: t, Login: *login, secret: p.refusals.fingerprint(login)}
-	if err := p.checkVerified(t.ID, l.secret); err != nil {
+	if err := p.checkVerified(l); err != nil {
 		login.wipe()
 		return nil, err
 	}
@@ -82,14 +91,16 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 
 // checkVerified returns an error unless the probe's last successful login used this secret. If the secret is
 // new, it schedules a login for the next probe.
-func (p *Prober) checkVerified(id, secret string) error {
-	if wait, stopped := p.refusals.retryDelay(id, secret); stopped || wait > 0 {
+func (p *Prober) checkVerified(l *Loan) error {
+	id := l.Target.ID
+	if wait, stopped := p.refusals.retryDelay(id, l.secret); stopped || wait > 0 {
 		return &Failure{Reason: ReasonAuth, Detail: fmt.Sprintf("the login of instance %q was rejected, and only the active probe retries it: correct the secret or the account", id)}
 	}
 	w := p.workerOf(id)
 	if w == nil {
 		return fmt.Errorf("the active probe of instance %q has not started: try again in a few seconds", id)
 	}
+	secret := w.preferVerified(l)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.verifiedSecret != secret {
@@ -127,14 +138,14 @@ func (p *Prober) workerOf(id string) *worker {
 // Send encodes the loan for Receive. It writes the raw password after the JSON, so that no encoder keeps
 // a copy of it.
 func (l *Loan) Send(w io.Writer) error {
-	head, err := json.Marshal(l)
+	head, err := json.Marshal(loanHeader{l, len(l.Login.other)})
 	if err != nil {
 		return fmt.Errorf("encode a login: %w", err)
 	}
-	if n := len(head) + 1 + len(l.Login.Password); n > MaxLoan {
+	if n := len(head) + 1 + len(l.Login.other) + len(l.Login.Password); n > MaxLoan {
 		return fmt.Errorf("the login has %d bytes, but the limit is %d: keep only the database's CA in ca.crt", n, MaxLoan)
 	}
-	for _, part := range [][]byte{head, {'\n'}, l.Login.Password} {
+	for _, part := range [][]byte{head, {'\n'}, l.Login.other, l.Login.Password} {
 		if _, err := w.Write(part); err != nil {
 			return fmt.Errorf("send the login: %w", err)
 		}
@@ -152,10 +163,12 @@ func Receive(r io.Reader) (*Loan, error) {
 	}
 	head, password, _ := bytes.Cut(all[:n], []byte{'\n'})
 	l := &Loan{}
-	if err := json.Unmarshal(head, l); err != nil {
+	header := loanHeader{Loan: l}
+	if err := json.Unmarshal(head, &header); err != nil || header.OtherBytes < 0 || header.OtherBytes > len(password) {
 		return nil, errors.New("receive the login: the format does not match this agent version")
 	}
-	l.Login.Password = bytes.Clone(password)
+	l.Login.other = append([]byte(nil), password[:header.OtherBytes]...)
+	l.Login.Password = bytes.Clone(password[header.OtherBytes:])
 	return l, nil
 }
 
@@ -178,7 +191,7 @@ type Session struct {
 // loginTimeout limits the duration of a login.
 const loginTimeout = 20 * time.Second
 
-// Open connects and logs in, without retrying. It blocks for up to 20 seconds or until ctx ends. ctx
+// Open connects and logs in, and retries only with the other password of a rotation. It blocks for up to 20 seconds or until ctx ends. ctx
 // does not affect the returned session. Server errors are of type *Failure.
 func (l *Loan) Open(ctx context.Context) (*Session, error) {
 	return l.OpenWith(ctx, Dialer(l.ProcRoot))
@@ -186,6 +199,20 @@ func (l *Loan) Open(ctx context.Context) (*Session, error) {
 
 // OpenWith is like Open, but connects with dial.
 func (l *Loan) OpenWith(ctx context.Context, dial Dial) (*Session, error) {
+	s, err := l.logIn(ctx, dial)
+	if len(l.Login.other) == 0 || !wrongPassword(err) {
+		return s, err
+	}
+
+	l.Login.swap()
+	s, err = l.logIn(ctx, dial)
+	if err == nil && l.onSwap != nil {
+		l.onSwap()
+	}
+	return s, err
+}
+
+func (l *Loan) logIn(ctx context.Context, dial Dial) (*Session, error) {
 	t := l.Target
 	t.awaitSocket = true
 	return open(ctx, dial, t, func(conn *limitedConn) (querier, error) {
@@ -324,13 +351,20 @@ func (w *worker) loginSucceeded() {
 	w.prober.refusals.accept(w.target.ID)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.verifiedSecret = w.secret
+	w.verifiedSecret = w.attempt.password
+	w.logins++
 }
 
 // loginRejected records that the server rejected the current secret.
 func (w *worker) loginRejected(f *Failure) {
-	w.clearVerified()
-	w.prober.recordRejection(w.target, w.secret, f.Locked)
+	if !w.attempt.pending || f.Locked {
+		w.prober.recordRejection(w.target, w.secret, f.Locked)
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.verifiedSecret = ""
+	w.logins++
 }
 
 // clearVerified makes Lend fail until the probe has logged in again.

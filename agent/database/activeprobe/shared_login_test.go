@@ -89,7 +89,7 @@ func TestRejectedLoginIsNotShared(t *testing.T) {
 		p.Set([]Target{{ID: "a", Engine: state.PostgreSQL, PID: 2, Spec: spec()}})
 		after(20 * time.Second)
 		require.Equal(t, 2, f.logins)
-		require.ErrorContains(t, p.checkVerified("a", p.workerOf("a").secret), "was rejected")
+		require.ErrorContains(t, p.checkVerified(&Loan{Target: Target{ID: "a"}, secret: p.workerOf("a").secret}), "was rejected")
 		p.refusals.accept("a") // as if the time for the next attempt had come
 		_, err = p.Lend(t.Context(), 2)
 		require.ErrorContains(t, err, "has not logged in yet", "the next attempt is the probe's")

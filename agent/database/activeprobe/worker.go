@@ -35,6 +35,8 @@ type worker struct {
 	// secret.
 	began  time.Time
 	secret string
+	// attempt says which of that secret's passwords is in use.
+	attempt attempt
 	// loggedIn is true once the latest login has succeeded.
 	loggedIn *atomic.Bool
 	// timeouts and fails count consecutive timeouts and failures.
@@ -74,6 +76,8 @@ type worker struct {
 	inspection     inspection
 	// watchUntil is the end of WatchPromotion.
 	watchUntil time.Time
+	// logins counts the logins that have succeeded or were rejected.
+	logins int
 }
 
 // retarget sets the target for the next probe.
@@ -280,6 +284,7 @@ func (w *worker) credentials(ctx context.Context) (*Login, *Failure) {
 		return nil, &Failure{Reason: ReasonSecret, Detail: err.Error()}
 	}
 	w.secret = w.prober.refusals.fingerprint(l)
+	w.choosePassword(l)
 	return l, nil
 }
 
@@ -343,6 +348,10 @@ func (w *worker) readFailed(ctx context.Context, c *call) time.Duration {
 		w.disconnect()
 		return w.target.Spec.Read
 	}
+	if w.switchesPassword(f) {
+		w.disconnect()
+		return 0
+	}
 	w.failed(c.kind, c.took, f)
 	if w.triesAnotherPort(f) {
 		return w.backoff()
@@ -360,6 +369,9 @@ func (w *worker) readFailed(ctx context.Context, c *call) time.Duration {
 		}
 		w.timeouts = 0
 		w.cannotLogIn(nil, w.prober.engines[w.target.Engine].greet != nil)
+		if w.attempt.pending {
+			return w.backoff()
+		}
 		return max(w.backoff(), authPause)
 	case ReasonDenied, ReasonSchema:
 		w.prober.refusals.accept(w.target.ID)

@@ -236,6 +236,7 @@ func (s *survey) grantFor(part Part) string {
 	if ext := scriptTypes[s.Engine]; ext != "" {
 		script = strings.TrimSuffix(script, ".sql") + ext
 	}
+	script += ", which `kubectl mooring login` prints"
 	if grant := grants[s.Engine][part]; grant != "" {
 		return grant + ", as in " + script
 	}

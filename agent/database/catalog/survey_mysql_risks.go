@@ -14,7 +14,7 @@ const (
 TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(NOW(), @@session.time_zone, 'SYSTEM')) FROM information_schema.INNODB_TRX
 WHERE trx_mysql_thread_id = 0 AND trx_state = 'RUNNING' AND trx_rows_modified > 0 ORDER BY trx_started LIMIT %d`
 	mysqlPrivilegesQuery = `/* mooring */ SELECT name, host, privileges, system_grant, has_schema_grants FROM mooring.accounts
-WHERE privileges <> '' OR system_grant IS NOT NULL LIMIT %d`
+WHERE LENGTH(privileges) > 0 OR system_grant IS NOT NULL LIMIT %d`
 
 	// MODIFY would remove a comment, or make the column visible.
 	mysqlPageCounters = `SELECT TABLE_NAME, COLUMN_NAME, DATA_TYPE, COLUMN_TYPE LIKE '%%unsigned%%',

@@ -25,7 +25,7 @@ func (s *Secrets) Get(ctx context.Context, namespace, name string) (map[string][
 	case apierrors.IsNotFound(err):
 		return nil, fmt.Errorf("secret %s/%s not found", namespace, name)
 	case apierrors.IsForbidden(err):
-		return nil, fmt.Errorf("the agent has no permission to get secret %s/%s: apply deploy/probes/role.yaml with this name in resourceNames", namespace, name)
+		return nil, fmt.Errorf("the agent has no permission to get secret %s/%s: run `kubectl mooring login`, or apply deploy/probes/role.yaml with this name in resourceNames", namespace, name)
 	case errors.Is(err, context.DeadlineExceeded):
 		return nil, fmt.Errorf("get secret %s/%s: the API server did not respond in time", namespace, name)
 	case err != nil:

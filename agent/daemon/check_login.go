@@ -1,0 +1,68 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/budget"
+	"github.com/mooring-dev/mooring/agent/database/grants"
+	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/deploy/probes"
+)
+
+// maxBudgetWait leaves time for the check before the controller gives up.
+const maxBudgetWait = 10 * time.Second
+
+// CheckLogin implements agentpb.AgentServer.
+func (s *Server) CheckLogin(ctx context.Context, r *agentpb.CheckLoginRequest) (*agentpb.CheckLoginReply, error) {
+	snap, err := s.briefSnapshot()
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range snap.Instances {
+		in := &snap.Instances[i].Instance
+		if in.ID == r.GetInstance() && in.Declared != nil && in.Namespace == r.GetNamespace() {
+			return s.agent.checkLogin(ctx, in), nil
+		}
+	}
+	return nil, statusOf(reject.Refused(fmt.Errorf("the agent has no policy for server %q yet", r.GetInstance())))
+}
+
+func (a *Agent) checkLogin(ctx context.Context, in *state.Instance) *agentpb.CheckLoginReply {
+	previous, err := a.probes.Prober().Verify(ctx, in.ID)
+	if err != nil {
+		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}
+	}
+
+	// A check that starts with a used-up share would stop halfway, and use the share up again.
+	waiting, cancel := context.WithTimeout(ctx, maxBudgetWait)
+	defer cancel()
+	if err := a.dialer().Budgets.Of(in.ID).Wait(waiting, budget.Burst); err != nil {
+		return &agentpb.CheckLoginReply{Error: err.Error()}
+	}
+
+	features, err := grants.Check(in.Engine, func(database string) (activeprobe.Conn, error) {
+		conn, _, err := a.dialer().Dial(ctx, in, database)
+		return conn, err
+	})
+	if err != nil {
+		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}
+	}
+
+	spec := in.Declared.Probe
+	enabled := map[probes.Feature]bool{
+		probes.Probe:     true,
+		probes.Heartbeat: spec.Write == state.WriteReplicated,
+		probes.Plans:     spec.Plans,
+		probes.Audit:     spec.Inspect,
+	}
+	for _, f := range features {
+		f.Enabled = enabled[probes.Feature(f.Name)]
+	}
+	return &agentpb.CheckLoginReply{PreviousPassword: previous, Features: features}
+}
