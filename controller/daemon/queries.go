@@ -37,6 +37,8 @@ func (c *Controller) registerDiagnosis() {
 	}
 	c.r.Queries[v1alpha1.QueryCompare] = diagnosis.PeriodComparer{Service: service, Inspector: c.fleet, Now: time.Now}.Handle
 	c.r.Queries[v1alpha1.QueryRecords] = service.HandleRecords
+	c.r.Queries[v1alpha1.QueryLogin] = diagnosis.LoginChecker{Inventory: c.r.Inventory, Agents: c.fleet}.Handle
+	c.r.Queries[v1alpha1.QueryNUMA] = diagnosis.NewPlacements(c.r.Inventory, c.fleet).Handle
 	c.r.Queries[v1alpha1.QueryMetrics] = c.answerMetrics
 
 	c.pages = server.Reader{

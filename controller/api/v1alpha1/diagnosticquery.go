@@ -50,7 +50,7 @@ const (
 // CoversFleet reports whether a query can be for all namespaces. Its reply then has no texts, users or clients.
 func (t QueryType) CoversFleet() bool {
 	switch t {
-	case QueryInspect, QueryAudit, QueryFleet, QueryCapacity, QueryLoss, QueryNodes:
+	case QueryInspect, QueryAudit, QueryFleet, QueryCapacity, QueryLoss, QueryNodes, QueryNUMA:
 		return true
 	}
 	return false

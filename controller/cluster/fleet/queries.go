@@ -32,7 +32,7 @@ func isQuery(request any) bool {
 	switch r := request.(type) {
 	case *agentpb.DiagnoseRequest, *agentpb.SessionsRequest, *agentpb.SearchRecordsRequest, *agentpb.QueryPlanRequest, *agentpb.InspectRequest:
 		return true
-	case *agentpb.IndexWorkloadRequest:
+	case *agentpb.IndexWorkloadRequest, *agentpb.CheckLoginRequest:
 		return true
 	case *agentpb.HistoryRequest:
 		return r.GetWorkload()

@@ -250,6 +250,8 @@ type fakeAgents struct {
 	reach func(node, address string) (bool, error)
 	// witness, when set, replaces reach with the reply of a current agent.
 	witness func(*agentpb.ReachRequest) *agentpb.ReachReply
+	// pin, when set, answers the placements that are no moves of a pool.
+	pin func(*agentpb.ApplyRequest) (*agentpb.ApplyReply, error)
 	// lie, when set, alters what an agent answers.
 	lie   func(*agentpb.ApplyReply)
 	calls []string
@@ -423,6 +425,8 @@ func (a *fakeAgents) carryOut(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.Ap
 	case r.GetReserve() != nil:
 		n.reserved = r.GetReserve()
 		return &agentpb.ApplyReply{}, nil
+	case r.GetPlacement() != nil && a.pin != nil:
+		return a.pin(r)
 	case r.GetPlacement() != nil:
 		return a.move(n, r)
 	case f == nil && !a.w.clock.Before(r.GetFault().GetNotAfter().AsTime()):

@@ -126,6 +126,7 @@ func New(d Dependencies) *Reconcilers {
 	reporter := reporting.New(d.Kube, d.Agents, r.Inventory, d.Archive, d.Registry, d.Log, d.Now)
 
 	experimentPlanner := experiment.NewPlanner(d.Kube, d.Agents, r.Inventory, gate, d.Prometheus, d.Now)
+	r.Queries[v1alpha1.QueryTemplates] = experimentPlanner.CheckTemplates
 	r.Experiments = experiment.NewReconciler(experimentPlanner, gate, reporter, r.Term, requesters, d.Registry, d.Log)
 	workflowPlanner := workflow.NewPlanner(d.Kube, r.Inventory, experimentPlanner, gate)
 	workflows := workflow.NewReconciler(workflowPlanner, reporter, r.Term, requesters, d.Log, d.Now)

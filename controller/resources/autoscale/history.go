@@ -29,7 +29,7 @@ const (
 // history is a list of resizes, oldest first. They belong to the cache and must not be modified.
 type history []*v1alpha1.InstanceResize
 
-// resizesOf lists the resizes of a policy, except dry runs.
+// resizesOf lists the resizes of a policy, except dry runs and NUMA pins.
 func resizesOf(ctx context.Context, reader client.Reader, p *v1alpha1.DatabasePolicy) (history, error) {
 	var list v1alpha1.InstanceResizeList
 	if err := reader.List(ctx, &list, client.InNamespace(p.Namespace), kube.NoCopy); err != nil {
@@ -37,7 +37,7 @@ func resizesOf(ctx context.Context, reader client.Reader, p *v1alpha1.DatabasePo
 	}
 	var h history
 	for i := range list.Items {
-		if z := &list.Items[i]; z.Spec.Target.Policy == p.Name && !z.Spec.DryRun {
+		if z := &list.Items[i]; z.Spec.Target.Policy == p.Name && !z.Spec.DryRun && z.Spec.NUMA == nil {
 			h = append(h, z)
 		}
 	}

@@ -12,6 +12,8 @@
 // decide. Automatic growth, and that of a server that was down, continues after a restart. A deleted resize stops after
 // the current step.
 //
+// A resize with spec.numa pins one instance instead; see pin.go.
+//
 // A resize changes pods, not their template. driftDetector reports pods that were recreated with the template's
 // size. Package autoscale restores their size.
 package resize

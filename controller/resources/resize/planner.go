@@ -85,6 +85,10 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no != nil {
 		return nil, no, nil
 	}
+	if z.Spec.NUMA != nil {
+		targets, no := pl.planPin(ctx, z, p, fit[0])
+		return targets, no, nil
+	}
 	slices.SortFunc(fit, func(a, b inventory.Member) int {
 		return cmp.Or(cmp.Compare(inventory.RoleOrder(a.Role), inventory.RoleOrder(b.Role)), cmp.Compare(a.Pod.Name, b.Pod.Name))
 	})

@@ -122,6 +122,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		return 0, r.reject(ctx, &z, nil, copied)
 	case lifecycle.ResizeFinished(z.Status.Phase) && unattended(&z):
 		return 0, nil // package autoscale sizes recreated pods
+	case lifecycle.ResizeFinished(z.Status.Phase) && z.Spec.NUMA != nil:
+		return 0, nil // a pin ends with its pod
 	case lifecycle.ResizeFinished(z.Status.Phase):
 		return r.drift.detect(ctx, &z)
 	case z.Status.Phase == v1alpha1.ResizeRunning, z.Spec.Abort:
@@ -167,7 +169,9 @@ func (r *Reconciler) start(ctx context.Context, z *v1alpha1.InstanceResize) (tim
 			return 0, err
 		}
 		message := "dry run: nothing was changed"
-		if blocker != "" {
+		if blocker != "" && z.Spec.NUMA != nil {
+			message += "; it would not start now, because " + blocker
+		} else if blocker != "" {
 			message += "; the decrease would not start now, because " + blocker
 		}
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, "DryRun", message)
@@ -188,6 +192,9 @@ func (r *Reconciler) reject(ctx context.Context, z *v1alpha1.InstanceResize, tar
 
 // step advances the current target, or starts the next one.
 func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time.Duration, error) {
+	if z.Spec.NUMA != nil {
+		return r.stepPin(ctx, z)
+	}
 	r.capacity.reserve(ctx, z)
 	if err := r.recordApprovals(ctx, z); err != nil {
 		return 0, err

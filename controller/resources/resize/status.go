@@ -132,6 +132,9 @@ func percentOf(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, now t
 	case crdtypes.TargetRollingBack, crdtypes.TargetFailed:
 		return x.Percent
 	}
+	if z.Spec.NUMA != nil {
+		return x.Percent // the agent reports it
+	}
 	want := &z.Spec.Resources
 	var behind, all time.Duration
 	for _, size := range stepsTo(x.From, want, x.MemoryStepPercent) {

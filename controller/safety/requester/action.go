@@ -9,6 +9,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -93,6 +94,9 @@ func summary(o client.Object) (text string) {
 		text, dryRun = "policy "+o.Spec.Target.Policy, o.Spec.DryRun
 	case *v1alpha1.InstanceResize:
 		text, dryRun = "policy "+o.Spec.Target.Policy, o.Spec.DryRun
+		if o.Spec.NUMA != nil {
+			text += ", " + query.DescribePin(o.Spec.NUMA)
+		}
 		if cpu := o.Spec.Resources.CPU; cpu != nil {
 			text += ", cpu " + new(cpu.DeepCopy()).String() // String writes to its receiver, which is in the cache
 		}

@@ -30,6 +30,7 @@ func (p *instancePage) instanceLinks() g.Node {
 	return g.Group{
 		g.If(p.digest != "" && database != "", button(p.ofDatabase(database).url(), "Compare all shards")),
 		g.If(database != "", button(indexPlanAddress(p.namespace, database), "Index plan")),
+		g.If(p.digest == "", button(numaPath(p.instance().Namespace, p.instance().Pod), "NUMA")),
 
 		p.exportLink("Export"),
 	}

@@ -80,6 +80,7 @@ func (s Source) nodePage(ctx context.Context, r request) (Main, error) {
 func (s Source) nodeSections(ctx context.Context, r request, n *Node) g.Node {
 	return g.Group{
 		h.Div(h.Class("nodes single"), n.draw()),
+		s.numaSection(ctx, n),
 	}
 }
 

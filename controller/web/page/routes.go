@@ -31,6 +31,7 @@ func routes() []route {
 		{pattern: "/instances/{namespace}/{pod}", page: Source.instancePage},
 		{pattern: "/instances/{namespace}/{pod}/statements/{digest}", page: Source.instancePage},
 		{pattern: "/instances/{namespace}/{pod}/compare", page: Source.comparisonPage},
+		{pattern: "/instances/{namespace}/{pod}/numa", page: Source.numaPage},
 
 		{pattern: "/inspection", page: Source.inspectionPage, menu: "Inspection"},
 		{pattern: "/capacity", page: Source.capacityPage, menu: "Capacity"},
