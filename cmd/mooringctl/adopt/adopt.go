@@ -1,4 +1,5 @@
-// Package adopt derives DatabasePolicies from the pods of a namespace and the table in package operators.
+// Package adopt derives DatabasePolicies from the pods of a namespace and the table in package operators, or else from
+// the owners and labels of the pods in which the agents have found a server.
 //
 // It contacts nothing. It proposes one policy for each database cluster, or for all shards of a database, and only
 // if the selector matches no other pod. Whatever it cannot determine is reported in a note instead of being guessed.
@@ -34,9 +35,9 @@ type Server struct {
 	Container string
 }
 
-// Proposal is the result for one database cluster, or for a database pod that belongs to no recognizable cluster.
+// Proposal is the result for one database cluster.
 type Proposal struct {
-	// Name is the name of the policy, or else of the cluster or pod.
+	// Name is the name of the policy, or else of the cluster.
 	Name string
 	// Policy is nil if the cluster is skipped. Notes then contains the reason.
 	Policy *v1alpha1.DatabasePolicy
@@ -59,6 +60,7 @@ func Propose(pods []Pod, existing []*v1alpha1.DatabasePolicy, o Options) []Propo
 	if !o.PerShard {
 		clusters = mergeShards(clusters, existing)
 	}
+	clusters = append(clusters, groupByLabels(unrecognized, pods)...)
 	var all []Proposal
 	for _, c := range clusters {
 		p := c.propose(pods, existing, taken, o)
@@ -66,14 +68,6 @@ func Propose(pods []Pod, existing []*v1alpha1.DatabasePolicy, o Options) []Propo
 			taken[p.Name] = true
 		}
 		all = append(all, p)
-	}
-	for _, pod := range unrecognized {
-		if len(PoliciesOf(pod.Pod, existing)) == 0 {
-			p := Proposal{Name: pod.Name}
-			p.note("this pod runs %s, but its labels match no known operator or chart: write a policy for it",
-				pod.Servers[0].Engine)
-			all = append(all, p)
-		}
 	}
 	return all
 }

@@ -143,7 +143,7 @@ func TestSkippedClustersHaveAReason(t *testing.T) {
 		"already covered by policy mine":  {orders, policies{existing("mine", map[string]string{"cnpg.io/cluster": "orders"})}},
 		"extend the selector to orders-2": {orders, policies{existing("mine", map[string]string{"cnpg.io/instanceRole": "primary"})}},
 		"already named":                   {orders, policies{existing("orders", nil), existing("orders-postgresql", nil)}},
-		"runs mongodb, but its labels":    {[]Pod{pod(t, "orders-0", "app=orders-svc", state.MongoDB)}, nil},
+		"its pods have no label":          {[]Pod{pod(t, "orders-0", "version=7", state.MongoDB)}, nil},
 		"several owners":                  {[]Pod{pod(t, "a-0", "@name=redis"), pod(t, "b-0", "@name=redis")}, nil},
 		`also select pod "orders-1"`:      {append([]Pod{pod(t, "a-0", "@name=postgresql")}, orders...), nil},
 	} {

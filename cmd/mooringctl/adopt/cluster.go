@@ -29,6 +29,8 @@ type cluster struct {
 	excluded []string
 	// shardLabel is set if the pods are the shards of a database, each of which is a cluster of the operator.
 	shardLabel string
+	// unknown is set if no row of the table matches the pods.
+	unknown *unknownWorkload
 }
 
 // clusterLabels falls back to the Helm release for charts that have no cluster label in the table.
@@ -152,6 +154,9 @@ func (c *cluster) excludeComponents() {
 }
 
 func (c *cluster) name() string {
+	if c.unknown != nil {
+		return c.unknown.name(c.pods)
+	}
 	if c.shardLabel != "" {
 		return c.database()
 	}
@@ -168,6 +173,9 @@ func workload(pod Pod) string {
 
 // selector returns a selector that matches the cluster and none of the namespace's other pods.
 func (c *cluster) selector(pods []Pod) (*metav1.LabelSelector, error) {
+	if c.unknown != nil {
+		return c.unknownSelector(pods)
+	}
 	first := c.pods[0]
 	if ClusterName(first.Pod) == "" && slices.ContainsFunc(c.pods, func(p Pod) bool { return workload(p) != workload(first) }) {
 		return nil, errors.New("cannot determine which pods replicate one another, because they have several owners " +
@@ -179,15 +187,20 @@ func (c *cluster) selector(pods []Pod) (*metav1.LabelSelector, error) {
 			Key: componentLabel, Operator: metav1.LabelSelectorOpNotIn, Values: c.excluded,
 		})
 	}
+	return s, c.checkSelects(s, pods)
+}
+
+// checkSelects returns an error unless a selector matches the cluster's pods and no others.
+func (c *cluster) checkSelects(s *metav1.LabelSelector, pods []Pod) error {
 	for _, pod := range pods {
 		if selected := selects(s, pod.Pod); selected == c.contains(pod) {
 			continue
 		} else if selected {
-			return nil, fmt.Errorf("its labels also select pod %q, which is not part of it", pod.Name)
+			return fmt.Errorf("its labels also select pod %q, which is not part of it", pod.Name)
 		}
-		return nil, fmt.Errorf("pod %q has different labels than pod %q", pod.Name, first.Name)
+		return fmt.Errorf("pod %q has different labels than pod %q", pod.Name, c.pods[0].Name)
 	}
-	return s, nil
+	return nil
 }
 
 func (c *cluster) contains(pod Pod) bool {

@@ -63,7 +63,10 @@ func newPolicy(namespace, name string, engine state.Engine, o Options) *v1alpha1
 
 // configure sets the role, statements and probe, and notes what remains for the user to decide.
 func (c *cluster) configure(p *Proposal, spec *v1alpha1.DatabasePolicySpec, o Options) {
-	if len(c.operator.ClusterLabels) == 0 {
+	if c.unknown != nil {
+		c.configureUnknown(p, spec)
+	}
+	if len(c.operator.ClusterLabels) == 0 && (c.unknown == nil || len(c.pods) > 1) {
 		p.note("no known operator manages these pods: check that the selected pods replicate one another")
 	}
 	for _, pod := range c.pods {
@@ -110,7 +113,7 @@ func (c *cluster) configureRole(p *Proposal, spec *v1alpha1.DatabasePolicySpec) 
 	case op.RoleLabel != "":
 		p.note("roles are unknown until the operator sets label %s", op.RoleLabel)
 	default:
-		p.note("roles are unknown, because no known label tracks the primary: use --probe-secret or set spec.role")
+		p.note("roles are unknown, because no known label tracks the primary: run `kubectl mooring login`, or set spec.role")
 	}
 }
 

@@ -87,9 +87,13 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 		return
 	}
 	const fallback = "databases are recognized only by their labels"
+	whole := ctx
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	list, err := Pods(ctx, c, s, AgentName)
+	if apierrors.IsForbidden(err) && askController(whole, c, s, pods) {
+		return
+	}
 	if err != nil {
 		fmt.Fprintf(c.ErrOut, "%s: %v\n", fallback, c.APIError("list pods of "+c.SystemNamespace, err))
 		return
@@ -117,7 +121,9 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 	}
 	wg.Wait()
 	if i := slices.IndexFunc(errs, apierrors.IsForbidden); i >= 0 {
-		fmt.Fprintf(c.ErrOut, "%s: %v\n", fallback, errs[i])
+		if !askController(whole, c, s, pods) {
+			fmt.Fprintf(c.ErrOut, "%s: %v\n", fallback, errs[i])
+		}
 		return
 	}
 	var unread []string
