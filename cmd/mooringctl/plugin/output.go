@@ -159,3 +159,17 @@ func percentAsDecimal(object map[string]any) {
 		}
 	}
 }
+
+// PrintManifests prints objects as YAML documents.
+func (c *Client) PrintManifests(all []client.Object) error {
+	for _, o := range all {
+		text, err := yaml.Marshal(o)
+		if err != nil {
+			return fmt.Errorf("encode object: %w", err)
+		}
+		if _, err := fmt.Fprintf(c.Out, "---\n%s", text); err != nil {
+			return fmt.Errorf("print: %w", err)
+		}
+	}
+	return nil
+}

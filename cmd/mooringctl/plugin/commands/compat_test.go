@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -69,6 +70,10 @@ var compatJSONRuns = map[string][]string{
 	"inspect":                {""},
 	"install":                {"--registry registry.example.com/mooring --dry-run"},
 	"instances":              {""},
+	"login":                  {"orders --dry-run"},
+	"numa":                   {""},
+	"pin":                    {"orders-0 --watch=false"},
+	"unpin":                  {"orders-0 --watch=false"},
 	"plan":                   {"FILE"},
 	"resize":                 {"--policy orders --cpu 2"},
 	"resize abort":           {"running"},
@@ -159,6 +164,7 @@ func compatCluster(t *testing.T) *plugintest.Cluster {
 		&v1alpha1.ChaosWorkflow{ObjectMeta: named("waiting"),
 			Status: v1alpha1.ChaosWorkflowStatus{Phase: v1alpha1.WorkflowWaiting, Steps: []v1alpha1.WorkflowStepStatus{{Name: "ask"}}}},
 		&v1alpha1.InstanceResize{ObjectMeta: named("running"),
+			Spec:   v1alpha1.InstanceResizeSpec{Resources: v1alpha1.ResizeResources{CPU: new(resource.MustParse("2"))}},
 			Status: v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeRunning, Next: "orders-0"}},
 		&v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName},
 			Status: v1alpha1.MooringConfigStatus{Conditions: []metav1.Condition{{Type: v1alpha1.Halted, Status: metav1.ConditionTrue}}}},

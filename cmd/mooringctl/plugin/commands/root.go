@@ -17,6 +17,8 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/get"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/inspect"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/install"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/login"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/numa"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/resize"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/status"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands/ui"
@@ -77,10 +79,14 @@ func New(c *plugin.Client, version string) *cobra.Command {
 		diagnose.NewRecordsCommand(c),
 		ui.NewCommand(c),
 		adopt.NewCommand(c),
+		login.NewCommand(c),
 		chaos.NewCommand(c),
 		resize.NewCommand(c),
 		capacity.NewCommand(c),
 		capacity.NewAdviseCommand(c),
+		numa.NewCommand(c),
+		resize.NewPinCommand(c),
+		resize.NewUnpinCommand(c),
 		status.NewDoctorCommand(c),
 		inspect.NewCommand(c),
 		inspect.NewIndexPlanCommand(c),

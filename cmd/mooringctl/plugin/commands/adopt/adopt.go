@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/adopt"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
@@ -27,13 +26,14 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "adopt [NAME]... [--apply]",
 		Short: "Generate a policy for each database cluster in a namespace",
-		Long: "adopt recognizes the pods of known operators and charts, and prints a DatabasePolicy for each database\n" +
-			"cluster that has none. With --apply, it creates the policies. It never changes an existing policy.\n" +
-			"NAME limits it to the policy of that name.\n\n" +
+		Long: "adopt prints a DatabasePolicy for each database cluster that has none. With --apply, it creates the\n" +
+			"policies. It never changes an existing policy. NAME limits it to the policy of that name.\n\n" +
+			"It recognizes the pods of known operators and charts. It groups any other server that an agent has found\n" +
+			"by its owner and labels, which requires the ClusterRole mooring-diagnose.\n\n" +
 			"The policies allow no experiments, NUMA placement or database logins unless you set the flags for them.\n" +
 			"Skipped clusters and settings that adopt could not determine are reported on standard error.",
 		Example: "  " + c.Name + " adopt -n shop\n" +
-			"  " + c.Name + " adopt orders -n shop --probe-secret orders-probe --allow-chaos --apply",
+			"  " + c.Name + " adopt orders -n shop --allow-chaos --apply",
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if c.AllNamespaces {
 				return errors.New("adopt works on one namespace: use -n instead of -A")
@@ -109,7 +109,7 @@ func run(ctx context.Context, c *plugin.Client, names []string, o adopt.Options,
 		if apply {
 			return nil
 		}
-		return printPolicies(c, policies)
+		return c.PrintManifests(policies)
 	}))...)
 }
 
@@ -139,7 +139,7 @@ func propose(ctx context.Context, c *plugin.Client, s *plugin.Session, names []s
 		}
 	}
 	if len(all) == 0 {
-		fmt.Fprintf(c.ErrOut, "no database clusters of known operators or charts found%s\n", c.InNamespace(s))
+		fmt.Fprintf(c.ErrOut, "no databases found%s\n", c.InNamespace(s))
 	}
 	return slices.DeleteFunc(all, func(p adopt.Proposal) bool { return len(names) > 0 && !slices.Contains(names, p.Name) }), nil
 }
@@ -153,17 +153,4 @@ func printSecretAccess(c *plugin.Client, namespace, secret string) {
 	if hint := c.NamespaceHint(); hint != "" {
 		fmt.Fprintf(c.ErrOut, "The namespace of the agents could not be detected%s.\n", hint)
 	}
-}
-
-func printPolicies(c *plugin.Client, all []client.Object) error {
-	for _, o := range all {
-		text, err := yaml.Marshal(o)
-		if err != nil {
-			return fmt.Errorf("encode object: %w", err)
-		}
-		if _, err := fmt.Fprintf(c.Out, "---\n%s", text); err != nil {
-			return fmt.Errorf("print: %w", err)
-		}
-	}
-	return nil
 }

@@ -18,7 +18,7 @@ func TestAdoptPrintsThenCreatesAndNeverOverwrites(t *testing.T) {
 	c := plugintest.WithoutPolicies(t, interceptor.Funcs{})
 	out, errs, err := c.Run(t.Context(), "adopt")
 	require.NoError(t, err)
-	require.Contains(t, errs, "skipped docs-0: this pod runs mongodb")
+	require.Contains(t, errs, "skipped docs-0: its pods have no label")
 	require.NotContains(t, out, "chaos")
 	documents, err := manifest.Parse("output", []byte(out))
 	require.NoError(t, err)

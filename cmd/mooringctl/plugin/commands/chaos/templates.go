@@ -11,22 +11,36 @@ import (
 
 func newTemplatesCommand(c *plugin.Client) *cobra.Command {
 	var builtin bool
+	var policy string
 	cmd := &cobra.Command{
-		Use:   "templates [NAME]",
+		Use:   "templates [NAME | --policy POLICY]",
 		Short: "List experiment templates, or show one in detail",
 		Long: "templates shows the ChaosTemplates of a namespace and the built-in scenario library. A ChaosTemplate\n" +
 			"overrides the built-in template with the same name. Workflows can use only ChaosTemplates, so install\n" +
-			"the built-in templates that they need.",
-		Example: "  " + c.Name + " chaos templates replica-behind\n" +
+			"the built-in templates that they need.\n\n" +
+			"With --policy, it checks each template like a dry run, and lists those first that the database can run\n" +
+			"now, by category. That requires the ClusterRole mooring-diagnose.",
+		Example: "  " + c.Name + " chaos templates --policy orders\n" +
+			"  " + c.Name + " chaos templates replica-behind\n" +
 			"  " + c.Name + " chaos templates --builtin -o yaml | kubectl create -n shop -f -",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if policy != "" && (builtin || len(args) > 0 || c.AllNamespaces) {
+				return plugin.Invalidf("--policy cannot be combined with NAME, --builtin or --all-namespaces")
+			}
 			if builtin {
 				return printBuiltin(c, args)
 			}
 			s, err := c.Open()
 			if err != nil {
 				return err
+			}
+			if policy != "" {
+				checked, err := templates.Check(cmd.Context(), c, s, policy)
+				if err != nil {
+					return err
+				}
+				return c.Print(checked, func() error { return checked.Print(c) })
 			}
 			if len(args) == 0 {
 				all, err := templates.List(cmd.Context(), c, s)
@@ -43,6 +57,7 @@ func newTemplatesCommand(c *plugin.Client) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&builtin, "builtin", false, "show only the built-in templates, without contacting a cluster")
+	cmd.Flags().StringVar(&policy, "policy", "", "show which templates the database of this DatabasePolicy can run")
 	return cmd
 }
 

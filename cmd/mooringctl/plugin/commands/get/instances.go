@@ -18,6 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -287,6 +288,9 @@ func operationsOf(o client.Object) map[string]operation {
 		}
 	case *v1alpha1.InstanceResize:
 		size := "resize to" + sizeText(&x.Spec.Resources)
+		if x.Spec.NUMA != nil {
+			size = query.DescribePin(x.Spec.NUMA)
+		}
 		for _, t := range x.Status.Targets {
 			if t.FinishedAt == nil {
 				all[t.Pod] = operation{Does: size, State: string(t.State)}

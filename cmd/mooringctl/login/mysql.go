@@ -1,0 +1,79 @@
+package login
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/deploy/probes"
+)
+
+// exampleGrant matches a statement that stands for one on each database.
+var exampleGrant = regexp.MustCompile(`(?m)^(GRANT .* ON )shop(\.\* TO .*);$`)
+
+// grantOnEach takes a query of names, and the parts of a GRANT around the name. Only a procedure can loop.
+const grantOnEach = `CREATE DATABASE IF NOT EXISTS mooring;
+DROP PROCEDURE IF EXISTS mooring.grant_on_each;
+-- Without partial revokes, GRANT takes _ and %% in a name as wildcards.
+SET @escape = CHAR(92 USING utf8mb4);
+/*!80016 SET @escape = IF(@@partial_revokes, '', @escape) */;
+DELIMITER //
+CREATE PROCEDURE mooring.grant_on_each() SQL SECURITY INVOKER BEGIN
+  DECLARE app VARCHAR(255) CHARACTER SET utf8mb4;
+  DECLARE mark VARCHAR(1) CHARACTER SET utf8mb4 DEFAULT @escape;
+  DECLARE apps CURSOR FOR %s;
+  DECLARE EXIT HANDLER FOR NOT FOUND BEGIN END;
+  OPEN apps;
+  LOOP
+    FETCH apps INTO app;
+    SET app = REPLACE(REPLACE(REPLACE(app, mark, CONCAT(mark, mark)), '_', CONCAT(mark, '_')), '%%', CONCAT(mark, '%%'));
+    SET @statement = CONCAT('%[4]s%[3]s', REPLACE(app, '%[3]s', '%[3]s%[3]s'), '%[3]s%[2]s');
+    PREPARE grant_on_one FROM @statement;
+    EXECUTE grant_on_one;
+  END LOOP;
+END//
+DELIMITER ;
+CALL mooring.grant_on_each();
+DROP PROCEDURE mooring.grant_on_each;`
+
+// forMySQL returns a script for the client mysql, which stops at the first error of its standard input.
+func (s Script) forMySQL(parts []probes.Part) string {
+	script := exampleGrant.ReplaceAllStringFunc(concatenate(parts), func(line string) string {
+		match := exampleGrant.FindStringSubmatch(line)
+		return s.grantOnDatabases(match[1], match[2])
+	})
+
+	text := "SET NAMES utf8mb4;\n\n" + script
+	if s.OverTCP && s.Engine != state.TiDB {
+		for _, host := range []string{"127.0.0.1", "::1"} {
+			text += strings.ReplaceAll(script, "mooring@localhost", "mooring@`"+host+"`")
+		}
+	}
+	return text
+}
+
+func (s Script) grantOnDatabases(before, after string) string {
+	if s.Engine == state.TiDB {
+		return s.grantOnTiDB(before, after)
+	}
+
+	names := "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA\n    WHERE SCHEMA_NAME NOT IN (" + quoted(probes.SystemDatabases(s.Engine), ", ") + ")"
+	if len(s.Databases) > 0 {
+		names = "SELECT " + quoted(s.Databases, " UNION SELECT ")
+	}
+	return fmt.Sprintf(grantOnEach, names, after, "`", before)
+}
+
+// grantOnTiDB needs no loop, which TiDB lacks, because its grant lets the account read no rows.
+func (s Script) grantOnTiDB(before, after string) string {
+	if len(s.Databases) == 0 {
+		return before + "*" + after + ";"
+	}
+
+	var grants []string
+	for _, database := range s.Databases {
+		grants = append(grants, before+"`"+database+"`"+after+";")
+	}
+	return strings.Join(grants, "\n")
+}

@@ -1,0 +1,161 @@
+package login_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+)
+
+// cluster has the policy orders, and a controller that answers a check with checked.
+type cluster struct {
+	*plugintest.Cluster
+	t       *testing.T
+	checked query.Login
+}
+
+func newCluster(t *testing.T, engine v1alpha1.Engine, objects ...client.Object) *cluster {
+	c := &cluster{t: t, checked: query.Login{Members: 2}}
+	for _, name := range []string{"probe", "heartbeat", "plans", "audit"} {
+		c.checked.Features = append(c.checked.Features, query.LoginFeature{Name: name})
+	}
+
+	answer := func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+		err := w.Create(ctx, o, opts...)
+		if q, ok := o.(*v1alpha1.DiagnosticQuery); ok && err == nil {
+			q.Status.Reply, err = query.Seal(q.Spec.PublicKey, c.checked)
+		}
+		return err
+	}
+
+	policy := plugintest.Policy()
+	policy.Spec.Engine = engine
+	c.Cluster = plugintest.NewCluster(t, interceptor.Funcs{Create: answer}, append(objects, policy)...)
+	return c
+}
+
+func (c *cluster) login(flags string) (script, messages string) {
+	c.t.Helper()
+	script, messages, err := c.Run(c.t.Context(), strings.Fields("login orders "+flags)...)
+	require.NoError(c.t, err)
+	return script, messages
+}
+
+func (c *cluster) secret(key string) string {
+	var secret corev1.Secret
+	require.NoError(c.t, c.Get(c.t.Context(), client.ObjectKey{Namespace: "shop", Name: "orders-probe"}, &secret))
+	return string(secret.Data[key])
+}
+
+func ownSecret(user string) *corev1.Secret {
+	return &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders-probe"},
+		Data:       map[string][]byte{"username": []byte(user), "password": []byte("it's mine")},
+	}
+}
+
+func TestEachEngineGetsOnlyTheNamedFeatures(t *testing.T) {
+	for _, engine := range []v1alpha1.Engine{"postgresql", "mysql", "percona", "mariadb", "tidb", "mongodb", "redis", "valkey"} {
+		c := newCluster(t, engine)
+		script, _ := c.login("")
+		require.NotRegexp(t, `choose.one\b[^,]|mooring\.(heartbeat|accounts|explain)|canary|\+acl|-- (check|feature|missing):`, script, engine)
+		require.Equal(t, engine != "postgresql", strings.Contains(script, c.secret("password")), engine)
+
+		script, _ = c.login("--features Audit,canary")
+		require.Contains(t, script, "mooring_canary", engine)
+		require.NotContains(t, script, c.secret("password"), "a password that works is not printed again")
+	}
+}
+
+func TestALaterScriptKeepsToTheNamedDatabases(t *testing.T) {
+	c := newCluster(t, "mysql")
+	c.login("--features plans --databases shop")
+
+	c.checked.Features[2].Missing = []query.MissingGrant{{Database: "payroll", Statement: "GRANT payroll"}}
+	script, _ := c.login("")
+	require.Empty(t, script)
+
+	c.checked.Features[2].Missing[0].Database = "shop"
+	script, _ = c.login("")
+	require.Contains(t, script, "CURSOR FOR SELECT 'shop';")
+
+	script, _ = c.login("--databases *")
+	require.Contains(t, script, "information_schema.SCHEMATA")
+}
+
+func TestAnUnfinishedRotationKeepsThePasswordThatWorks(t *testing.T) {
+	c := newCluster(t, "mysql")
+	c.login("")
+	first := c.secret("password")
+	c.login("--rotate")
+	second := c.secret("password")
+
+	c.checked.OnPreviousPassword = []string{"orders-1"}
+	script, _ := c.login("--rotate")
+	require.Contains(t, script, second)
+	require.Equal(t, first, c.secret("previous-password"))
+
+	c.checked.OnPreviousPassword = nil
+	c.login("--rotate")
+	require.Equal(t, second, c.secret("previous-password"))
+
+	c.checked.Failures = []query.LoginFailure{{OldAgent: true}}
+	_, _, err := c.Run(t.Context(), "login", "orders", "--rotate")
+	require.ErrorContains(t, err, "upgrade them first")
+}
+
+func TestAUsersPasswordIsNeverPrinted(t *testing.T) {
+	c := newCluster(t, "mysql", ownSecret("mooring"))
+	script, messages := c.login("--features audit")
+	require.NotContains(t, script+messages, "mine")
+	require.NotContains(t, script, "IDENTIFIED BY")
+	require.Equal(t, "it's mine", c.secret("password"))
+
+	_, _, err := newCluster(t, "mysql", ownSecret("root")).Run(t.Context(), "login", "orders")
+	require.ErrorContains(t, err, `is the account "root"`)
+}
+
+func TestRotatingAStoredPasswordKeepsItForOtherPolicies(t *testing.T) {
+	c := newCluster(t, "mysql", ownSecret("mooring"))
+	script, _ := c.login("--rotate")
+	require.Contains(t, script, c.secret("password"))
+	require.Equal(t, "it's mine", c.secret("previous-password"))
+}
+
+func TestInvalidRequestsChangeNothing(t *testing.T) {
+	for _, c := range []struct {
+		engine  v1alpha1.Engine
+		flags   string
+		message string
+	}{
+		{"mysql", "--features plan", `unknown feature "plan"`},
+		{"redis", "--features plans", "does not support the feature plans"},
+		{"oceanbase", "", "no script for oceanbase"},
+		{"mysql", "--features plans --databases a';DROP", "invalid name"},
+		{"mysql", "--features plans --databases mysql", "system database"},
+		{"mysql", "--databases shop", "requires the feature plans"},
+		{"mysql", "--features plans --trust owner", "--trust requires"},
+		{"mysql", "--ca-file login_test.go", "no certificate"},
+		{"mysql", "--check --rotate", "cannot be combined"},
+		{"mysql", "--check", "has no login"},
+		{"mysql", "-o json", "requires --check or --dry-run"},
+	} {
+		cluster := newCluster(t, c.engine)
+		out, _, err := cluster.Run(t.Context(), strings.Fields("login orders "+c.flags)...)
+		require.ErrorContains(t, err, c.message, c.flags)
+		require.Empty(t, out)
+
+		var secrets corev1.SecretList
+		require.NoError(t, cluster.List(t.Context(), &secrets))
+		require.Empty(t, secrets.Items, c.flags)
+	}
+}
