@@ -32,7 +32,15 @@ var checkpoints = []struct{ command, script string }{
 	{"mooring instances", `await "$PRIMARY" "$block"`},
 	{"mooring diagnose", `await '"kind": *"lock-shaped-wait"' "$block -o json" >/dev/null; await settlement "$block"`},
 	{"mooring sessions", `await 'settlement.*checkout' "$block"`},
-	{"mooring top", `await pg_database "$block"`},
+	{`adopt "$POLICY"`, `await 'Run the script' "$block"`},
+	{`login "$POLICY" -n "$NAMESPACE" --check`, `await 'audit +works' "$block"`},
+	{`query-plan -n "$NAMESPACE" "$PRIMARY"`, `await 'Seq Scan on tutorial_cards' "$block"`},
+	{`--audit -n "$NAMESPACE" --policy "$POLICY"`, `await 'primary-keys +[0-9]+ +failed' "$block"`},
+	{`adopt "$MYSQL_POLICY"`, `await 'Run the script' "$block"`},
+	{`login "$MYSQL_POLICY" -n "$NAMESPACE" --check`, `await 'audit +works' "$block"`},
+	{`query-plan -n "$NAMESPACE" "$MYSQL_POD"`, `await 'Full table scan on cards' "$block"`},
+	{`--audit -n "$NAMESPACE" --policy "$MYSQL_POLICY"`, `await 'primary-keys +[0-9]+ +(passed|failed)' "$block"`},
+	{`mooring top -n "$NAMESPACE" "$REPLICA"`, `await pg_database "$block"`},
 	// On an emulated node, p99 can stay above its baseline without any fault. checkGuideResult checks the rollback.
 	{"mooring chaos run", `eval "$block" ||
 		await NotRecovered 'kubectl get chaos first-experiment -n "$NAMESPACE" -o jsonpath={.status.verdict.outcome}'`},

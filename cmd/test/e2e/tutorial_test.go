@@ -29,8 +29,9 @@ func TestAPageWithoutRunnableBlocksIsRejected(t *testing.T) {
 }
 
 func TestCheckpointRepeatsItsCommandUntilTheTimeout(t *testing.T) {
+	const top = `mooring top -n "$NAMESPACE" "$REPLICA"`
 	run := func(timeout time.Duration) (string, error) {
-		blocks := []string{"mooring() { touch seen; cat seen; echo pg_database >seen; }\n", "mooring top\n"}
+		blocks := []string{"NAMESPACE=a REPLICA=b; mooring() { touch seen; cat seen; echo pg_database >seen; }\n", top + "\n"}
 		cmd := exec.Command("bash", "-c", transcriptScript(blocks, timeout))
 		cmd.Dir = t.TempDir()
 		out, err := cmd.CombinedOutput()
@@ -38,7 +39,7 @@ func TestCheckpointRepeatsItsCommandUntilTheTimeout(t *testing.T) {
 	}
 	out, err := run(5 * time.Minute)
 	require.NoError(t, err, out)
-	require.Contains(t, out, "$ mooring top\npg_database\n")
+	require.Contains(t, out, "$ "+top+"\npg_database\n")
 	out, err = run(0)
 	require.Error(t, err)
 	require.Contains(t, out, "did not print pg_database")
@@ -48,7 +49,7 @@ func TestTutorialsDiagnoseBeforeTheyNeedAPolicy(t *testing.T) {
 	blocks, err := tutorialBlocks("../../..")
 	require.NoError(t, err)
 	commands := strings.Join(blocks, "")
-	require.Regexp(t, "(?s)mooring install.*mooring diagnose.*kind: DatabasePolicy.*mooring chaos run", commands)
+	require.Regexp(t, "(?s)mooring install.*mooring diagnose.*mooring adopt.*mooring login.*mooring query-plan.*kind: DatabasePolicy.*mooring chaos run", commands)
 	for _, c := range checkpoints {
 		require.Equal(t, 1, strings.Count(commands, c.command), c.command)
 	}

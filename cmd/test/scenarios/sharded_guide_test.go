@@ -24,20 +24,22 @@ func TestDistributedGuide(t *testing.T) {
 		require.NoError(t, err)
 		blocks, err := lab.ShellBlocks(string(page))
 		require.NoError(t, err)
-		guide := guideReader{Bed: b, blocks: blocks}
+		guide := guideReader{Bed: b, blocks: blocks, dir: t.TempDir()}
 
 		spec := testbed.Spec{CPU: "500m", Args: "--cluster-node-timeout 10000"}
 		d := b.RedisCluster("carts", testbed.Layout{Spec: spec, Replicas: 1})
-		for _, db := range d.Members() {
-			db.Await("^OK", "ACL SETUSER mooring on >PASSWORD +auth +ping +role +info +cluster|nodes")
-		}
 		d.Shards[1][0].Query(`EVAL "for i = 1, 100000 do redis.call('rpush', KEYS[1], 'item') end" 1 {c}cart`)
 		for i, tag := range "bca" {
 			sendEvery(b, d.Shards[i][0], 20*time.Millisecond, fmt.Sprintf("LREM {%c}cart 1 item%%d", tag))
 		}
 
+		guide.run(`carts created`)
 		guide.run(`rolebinding.* created`)
-		guide.run(`carts`)
+		script, err := os.ReadFile(filepath.Join(guide.dir, "login.txt"))
+		require.NoError(t, err)
+		for _, db := range d.Members() {
+			db.Await("^OK", string(script))
+		}
 		awaitShards(b, "carts", d.Shards)
 		guide.run(`carts-4 +carts-1 +(?i:replica)`)
 		guide.repeat(`(?s)carts-1 is .* slower than its peers.*LREM`)
@@ -56,6 +58,8 @@ func TestDistributedGuide(t *testing.T) {
 type guideReader struct {
 	*testbed.Bed
 	blocks []string
+	// dir is the reader's working directory.
+	dir string
 }
 
 // run requires the next block to succeed with output that matches a pattern.
@@ -76,6 +80,7 @@ func (g *guideReader) try(t require.TestingT, pattern string) string {
 	require.NotEmpty(t, g.blocks, "the guide has no more commands")
 	shell := g.API.Command(g.T.Context(), "bash", "-euo", "pipefail", "-c", g.blocks[0])
 	shell.Env = append(shell.Env, "PATH="+g.Bin+":"+filepath.Dir(rig.Kubernetes("", "kubectl")))
+	shell.Dir = g.dir
 	out, err := rig.Run(shell)
 	assert.NoError(t, err)
 	assert.Regexp(t, pattern, out)
