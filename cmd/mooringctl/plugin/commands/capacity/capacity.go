@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mooring-dev/mooring/agent/api/forecast"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
@@ -26,9 +27,6 @@ pools, nodes and NUMA nodes. Each table has the first 10 entries, or all of them
 
 The command requires the ClusterRole mooring-diagnose in the namespace. For -A and --pool, it requires that role in
 Mooring's own namespace.`
-
-// horizon is how far ahead the forecasts look.
-const horizon = 365 * 24 * time.Hour
 
 type options struct {
 	pool       string
@@ -68,7 +66,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 }
 
 func (o options) run(ctx context.Context, c *plugin.Client) error {
-	if o.failWithin.Given && (o.failWithin.Duration <= 0 || o.failWithin.Duration > horizon) {
+	if o.failWithin.Given && (o.failWithin.Duration <= 0 || o.failWithin.Duration > forecast.Horizon) {
 		return plugin.Invalidf("invalid --fail-within: use a positive duration of at most 365d")
 	}
 
