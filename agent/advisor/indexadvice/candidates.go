@@ -49,7 +49,9 @@ func (q *Query) candidatesFor(r *Read) []candidate {
 	}
 
 	// Columns with few values come last, so that other statements can use the index too.
-	values := b.keys(func(f filter) bool { return f.narrows() && f.search == exact && !isFlag(r.Table, f.key) })
+	values := b.keys(func(f filter) bool {
+		return f.narrows() && f.search == exact && !isFlag(r.Table, f.key) && !b.misleads(f)
+	})
 	equal := appendNew(values, b.keys(func(f filter) bool { return f.narrows() && f.search == exact })...)
 	single := b.keys(func(f filter) bool { return f.narrows() && f.search == exact && f.isSingle() })
 	single = slices.DeleteFunc(slices.Clone(equal), func(k catalog.Key) bool { return !containsAll(single, []catalog.Key{k}) })
@@ -64,8 +66,12 @@ func (q *Query) candidatesFor(r *Read) []candidate {
 	}
 
 	ranges := b.ranges()
+	leading := equal
+	if slices.Equal(equal, b.keys(b.misleads)) {
+		leading = nil
+	}
 	for _, key := range ranges {
-		b.addBTree(true, equal, key)
+		b.addBTree(true, leading, key)
 	}
 	b.addBTree(true, equal)
 	for _, f := range b.filters {
@@ -87,6 +93,14 @@ func (q *Query) candidatesFor(r *Read) []candidate {
 		b.addBTree(false, nil, order...)
 	}
 	return b.all
+}
+
+// misleads reports whether an index that starts with a filter's column could slow down other statements. MySQL and
+// MariaDB prefer it to a scan even for a value that most rows have.
+func (b *builder) misleads(f filter) bool {
+	share, _ := b.share(b.read, f)
+	isCommon := b.read.shares != nil && share*fetchWork > maxWork
+	return b.Dialect.isInnoDB() && f.narrows() && f.search == exact && isCommon && !isIndexed(b.read.Table, f.key)
 }
 
 // keys returns those of the wanted filters that a B-tree can hold.
@@ -159,7 +173,7 @@ func (b *builder) addWithWork(eligible bool, work float64, indexes ...Index) {
 
 func (b *builder) addJoin(likely bool, keys, equal []catalog.Key) {
 	x, ok := b.joinIndex(b.read.Table, keys)
-	if !ok {
+	if !ok || b.read.joinsByCommonValues(keys) {
 		return
 	}
 	if x.Method == BTree {
@@ -179,7 +193,7 @@ func (b *builder) addJoin(likely bool, keys, equal []catalog.Key) {
 func (b *builder) addAlternatives() {
 	var each []Index
 	var share float64
-	complete := true
+	complete := !b.hasForeignBranch()
 	for _, f := range b.filters {
 		if !f.alternative || f.search == joined {
 			continue
@@ -204,6 +218,17 @@ func (b *builder) addAlternatives() {
 		share = max(share, matches)
 	}
 	b.addWithWork(complete, share*b.read.rows()*fetchWork, each...)
+}
+
+// hasForeignBranch reports whether the Read has only one branch of an OR, whose others need all of its rows.
+func (b *builder) hasForeignBranch() bool {
+	branches := 0
+	for _, f := range b.filters {
+		if f.alternative && f.search != joined {
+			branches++
+		}
+	}
+	return branches == 1 && !b.Structure.Optional
 }
 
 // indexFor returns an index of one key that serves a filter, and that no value of its column can break.

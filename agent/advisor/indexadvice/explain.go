@@ -58,12 +58,25 @@ func (q *Query) explainAdvice(e *Explanation, a Advice) {
 		e.note("the advice is not confirmed, because the server can choose another plan when it has the values of a call")
 	}
 
+	for _, r := range q.reads(func(r *Read) bool { return r.Table.Name == a.Table.Name }) {
+		if q.guessesRange(r, a.Index) {
+			e.note("Mooring does not see the bounds of these calls: the index on %s helps only if they select few rows", name)
+		}
+	}
+
 	for _, key := range q.ForeignKeys {
 		if key.Table == a.Table && slices.Contains(key.Columns, a.Keys[0].Column) {
 			e.note("each deleted row makes the server scan %s for its foreign key on %s, which the plan does not show",
 				a.Table.Table, strings.Join(key.Columns, ", "))
 		}
 	}
+}
+
+// guessesRange reports whether nothing but a guess says that an index finds few rows.
+func (q *Query) guessesRange(r *Read, x Index) bool {
+	_, hasMatches := q.matches(r)
+	isRanged := slices.ContainsFunc(q.searched(x, q.filters(r)), func(id filterID) bool { return id.search == ranged })
+	return isRanged && !hasMatches && !q.isSteady(candidate{indexes: []Index{x}, read: r})
 }
 
 func (q *Query) explainRead(e *Explanation, r *Read) {
@@ -136,6 +149,9 @@ func (b *builder) explainFilter(e *Explanation, f filter) {
 	_, hasMatches := b.matches(b.read)
 
 	switch {
+	case f.search == joined && len(b.drivenJoins(b.read)) > 0 && b.read.joinsByCommonValues([]catalog.Key{f.key}):
+		e.gap("a typical value of %s is in %s of the rows: an index for the join helps only if it looks for rare values, "+
+			"and can slow it down otherwise", name, percent(typical))
 	case f.search == joined:
 	case f.search == mismatched:
 		e.gap("%s is compared as another type, so no index on it can be used: give the value the column's type", name)
@@ -146,6 +162,8 @@ func (b *builder) explainFilter(e *Explanation, f filter) {
 		e.note("the condition on %s matches about %s of the rows, so a scan is as fast as an index", name, percent(share))
 	case !hasIndex:
 		e.gap("%s", b.reasonForNoIndex(f, name))
+	case f.alternative && b.hasForeignBranch():
+		e.gap("no index serves the condition on %s, because its OR also depends on other tables: rewrite it with UNION", name)
 	case hasTypical && !certain && isCommon && !hasMatches:
 		e.gap("a typical value of %s is in %s of the rows, and Mooring does not see the values of these calls: "+
 			"an index on it helps only if they look for rare values, and can slow down the others", name, percent(typical))

@@ -85,7 +85,7 @@ func (q *Query) unindexedJoins() (all []candidate) {
 
 		for _, keys := range q.drivenJoins(r) {
 			x, ok := q.joinIndex(r.Table, keys)
-			if ok && !slices.ContainsFunc(keys, func(k catalog.Key) bool { return isIndexed(r.Table, k) }) {
+			if ok && !r.joinsByCommonValues(keys) && !slices.ContainsFunc(keys, func(k catalog.Key) bool { return isIndexed(r.Table, k) }) {
 				saving := joinSaving * max(q.weight(r), 1-maxWork)
 				all = append(all, candidate{indexes: []Index{x}, read: r, saving: saving, joined: true})
 			}
@@ -117,6 +117,15 @@ func (q *Query) unindexedForeignKeys() (all []candidate) {
 		}
 	}
 	return all
+}
+
+// joinsByCommonValues reports whether one lookup by some keys typically costs about as much as the Read's only scan.
+func (r *Read) joinsByCommonValues(keys []catalog.Key) bool {
+	share := 1.0
+	for _, k := range keys {
+		share *= r.shares[question{column: k.Column}] // 0 if it is unknown
+	}
+	return share*fetchWork > maxWork && !r.isRescanned()
 }
 
 // joinIndex returns an index that finds rows by the values of some keys, or by as many of them as fit.

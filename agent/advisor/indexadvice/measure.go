@@ -70,6 +70,9 @@ func (q *Query) questions(r *Read) (ids []question, questions []Question) {
 	}
 
 	for _, f := range q.filters(r) {
+		if f.search == joined && r.Full && !isIndexed(r.Table, f.key) {
+			add(question{column: f.key.Column}, Question{Column: f.key.Column})
+		}
 		if f.search == joined || f.search == opaque || f.search == mismatched {
 			continue
 		}

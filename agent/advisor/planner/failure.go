@@ -3,10 +3,15 @@ package planner
 import (
 	"errors"
 	"fmt"
+	"strings"
 
+	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/database/budget"
 	"github.com/mooring-dev/mooring/agent/database/reply"
+	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
 // Kind says when another attempt can succeed.
@@ -41,13 +46,42 @@ var (
 		"complete one: see the limits in docs/plans.md", Kind: Lasting}
 	errLocked = &Failure{Reason: "one of its tables is locked, as by DDL, and Mooring does not wait: see the blockers in sessions",
 		Kind: Passing}
-	errDenied = &Failure{Reason: "the probe's account lacks a privilege on its tables or functions: " +
-		"`kubectl mooring login` names the grant, and prints the script of deploy/probes/plans", Kind: Denied}
+	errDenied = &Failure{Reason: "the probe's account lacks a privilege on its tables or functions", Kind: Denied}
 	errWrites = &Failure{Reason: "it calls a function that would write while the statement is planned, " +
 		"which Mooring's read-only session prevents"}
 	errNoTable = &Failure{Reason: "the server does not know one of its tables or columns: " +
 		"it may be temporary, dropped, or in a schema that the probe's account cannot see"}
 )
+
+// about adds to a denial which grant the statement needs.
+func (f *Failure) about(s Statement, d indexadvice.Dialect) *Failure {
+	if f != errDenied {
+		return f
+	}
+
+	dialect := sqltext.MySQL
+	grant := "SELECT and SHOW VIEW"
+	if d == indexadvice.Postgres {
+		dialect = sqltext.PostgreSQL
+		grant = "USAGE and SELECT for mooring_planner"
+	}
+
+	var object string
+	if parsed, err := sqlshape.Parse(dialect, s.Normalized); err == nil {
+		const maxNames = 200
+		object = " on " + state.Truncate(strings.Join(tableNames(parsed), ", "), maxNames, "…")
+		if d == indexadvice.Postgres && parsed.Query.HasWrite() {
+			grant = "INSERT, UPDATE and DELETE for mooring_planner"
+			object = " on the tables that it writes"
+		}
+	}
+	if s.Database != "" {
+		object += fmt.Sprintf(" in database %q", s.Database)
+	}
+
+	reason := f.Reason + ": it needs " + grant + object + "; `kubectl mooring login` prints the script of deploy/probes/plans"
+	return &Failure{Reason: reason, Kind: Denied}
+}
 
 // byCode has the errors whose active.Failure has no reason of its own, or a misleading one.
 var byCode = map[string]*Failure{

@@ -104,7 +104,7 @@ var mysqlFurtherCases = []hardCase{
 	},
 	{name: "tinytext", query: "SELECT pad FROM wide WHERE c = {'5'}"},
 	{name: "bytes", query: "SELECT pad FROM wide WHERE d = {'5'}"},
-	{name: "common in the middle", query: "SELECT max(pad) FROM wide WHERE e = {0}", noIndex: true},
+	{name: "common in the middle", query: "SELECT sum(length(pad)) FROM wide WHERE e = {0}", noIndex: true},
 	{
 		name:  "old row format",
 		setup: mysqlTable("old", "a varchar(255)", "n", "ROW_FORMAT = COMPACT"),
@@ -124,6 +124,22 @@ var mysqlFurtherCases = []hardCase{
 	{name: "common limit", query: "SELECT pad FROM job WHERE currency = {'EUR'} LIMIT 10", noIndex: true},
 	{name: "newest of most", query: "SELECT pad FROM job WHERE currency = {'EUR'} ORDER BY id DESC LIMIT 10", noIndex: true},
 	{name: "oldest of few", query: "SELECT pad FROM job WHERE phase = {'new'} ORDER BY amount LIMIT 5"},
+	{
+		name:    "join by a common value",
+		setup:   "CREATE TABLE currency (code char(3) PRIMARY KEY, name varchar(20) UNIQUE); INSERT INTO currency VALUES ('EUR', 'euro')",
+		query:   "SELECT sum(j.amount) FROM currency c JOIN job j ON j.currency = c.code WHERE c.name = {'euro'}",
+		noIndex: true,
+	},
+	{name: "common value and range", query: "SELECT pad FROM job WHERE currency = {'EUR'} AND amount BETWEEN {5} AND {50}"},
+	{
+		name: "special table",
+		setup: mysqlTable("special", "post int, body text, a int, FOREIGN KEY (post) REFERENCES post (id) ON DELETE CASCADE", "n, 'word', n", "") +
+			"ALTER TABLE special ADD b int AS (a + 1) VIRTUAL; ALTER TABLE special ADD FULLTEXT (body)",
+		query: "SELECT pad FROM special WHERE a = {5}",
+	},
+	{name: "virtual column", query: "SELECT pad FROM special WHERE b = {5}"},
+	{name: "subquery", query: "SELECT pad FROM job WHERE id IN (SELECT id FROM either WHERE payer = {5})"},
+	{name: "limited delete", query: "DELETE FROM either WHERE at < {'2026-01-01 00:30'} ORDER BY at LIMIT 100"},
 	{name: "rare limit", query: "SELECT pad FROM job WHERE phase = {'new'} LIMIT 10"},
 }
 

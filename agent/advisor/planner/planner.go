@@ -121,7 +121,7 @@ func (p *Planner) Close() { p.session.close() }
 func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 	d, err := p.engine.plan(s)
 	if err != nil {
-		return nil, failureOf(err)
+		return nil, failureOf(err).about(s, p.dialect)
 	}
 
 	r := &Result{

@@ -225,7 +225,7 @@ func TestPostgreSQL(t *testing.T) {
 				name: "as a query", sql: "WITH d AS (DELETE FROM orders WHERE id = 7 RETURNING id) INSERT INTO tiny SELECT id FROM d",
 				plan: "^Insert on tiny.*orders_pkey",
 			},
-			{name: "denied", sql: sql, failure: "lacks a privilege"},
+			{name: "denied", sql: sql, failure: `needs INSERT, UPDATE and DELETE for mooring_planner on the tables that it writes in database "shop"`},
 			{name: "granted", sql: sql, before: "GRANT INSERT, DELETE ON orders, tiny TO mooring_planner", plan: "^Delete on orders.*Insert on tiny"},
 		})
 	})

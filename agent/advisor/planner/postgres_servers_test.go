@@ -195,6 +195,26 @@ var postgresFurtherCases = []hardCase{
 	},
 	{name: "array element", query: "SELECT id FROM sparse WHERE tags @> {'{5}'}"},
 	{
+		name:    "OR of two tables",
+		query:   "SELECT e.id FROM either e JOIN latest l USING (id) WHERE e.payer = {5} OR l.task = {99}",
+		noIndex: true,
+		reason:  "UNION",
+	},
+	{name: "catalog", query: "SELECT attname FROM pg_attribute WHERE atttypmod = {404}", noIndex: true},
+	{
+		name:    "type without an order",
+		setup:   postgresTable("versions", "n::text::xid AS writer"),
+		query:   "SELECT id FROM versions WHERE writer = {'5'}",
+		noIndex: true,
+	},
+	{name: "grouped range", query: "SELECT state, count(*) FROM history WHERE changed BETWEEN {'2026-01-05'} AND {'2026-01-06'} GROUP BY 1"},
+	{name: "anti-join", query: "SELECT l.id FROM latest l LEFT JOIN either e ON e.payee = l.id WHERE l.id IN ({5}, {6}) AND e.id IS NULL"},
+	{name: "lateral", query: "SELECT * FROM latest l, LATERAL (SELECT id FROM purge WHERE device = l.id ORDER BY position DESC LIMIT 1) p " +
+		"WHERE l.id < 20"},
+	{name: "update from", query: "UPDATE latest l SET task = 0 FROM either e WHERE e.id = l.id AND e.payer = {5}"},
+	{name: "exists alone", query: "SELECT EXISTS (SELECT 1 FROM either WHERE payee = {99999})"},
+	{name: "page", query: "SELECT * FROM queue WHERE rank = {3} ORDER BY due DESC LIMIT {20} OFFSET {40}"},
+	{
 		name: "two levels",
 		setup: `CREATE TABLE ledger (id int, year int, account int) PARTITION BY LIST (year);
 CREATE TABLE ledger_new PARTITION OF ledger FOR VALUES IN (1) PARTITION BY HASH (id);

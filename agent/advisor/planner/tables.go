@@ -98,6 +98,9 @@ func (p *Planner) namedTable(name catalog.Name, s sqlshape.Structure) (*catalog.
 	return nil, nil
 }
 
+// systemSchemas have the servers' own tables, on which no index may be created.
+var systemSchemas = []string{"pg_catalog", "information_schema", "performance_schema", "mysql", "sys"}
+
 // partitionSuffix is what PostgreSQL adds to an alias for each partition.
 var partitionSuffix = regexp.MustCompile(`_\d+$`)
 
@@ -105,7 +108,7 @@ var partitionSuffix = regexp.MustCompile(`_\d+$`)
 func (d *draft) reads(dialect sqltext.Dialect, tables []*catalog.Table) (all []indexadvice.Read) {
 	for _, n := range d.nodes {
 		table := tableOf(n, tables)
-		if n.Access == "" || d.details[n] == nil || table == nil {
+		if n.Access == "" || d.details[n] == nil || table == nil || slices.Contains(systemSchemas, table.Schema) {
 			continue
 		}
 

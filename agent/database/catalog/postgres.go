@@ -56,7 +56,9 @@ const postgresSizeAndIndexes = `
 // deterministic gets the type "collated", because only B-trees and hash indexes respect such a collation.
 const postgresColumnList = `SELECT json_agg(json_build_object('Name', a.attname,
 	'Class', CASE WHEN t.typcategory IN ('B', 'E') THEN 'flag' WHEN t.typcategory = 'S' THEN 'text'
-		WHEN t.typcategory IN ('A', 'G') OR t.typname IN ('json', 'jsonb', 'xml', 'tsvector', 'geometry', 'vector') THEN 'unordered' END,
+		WHEN t.typcategory IN ('A', 'G') OR t.typname IN ('json', 'jsonb', 'xml', 'tsvector', 'geometry', 'vector')
+			OR t.typcategory = 'U' AND NOT EXISTS (SELECT FROM pg_opclass o JOIN pg_am m ON m.oid = o.opcmethod
+			WHERE o.opcintype = t.oid AND o.opcdefault AND m.amname = 'btree') THEN 'unordered' END,
 	'Type', CASE WHEN EXISTS (SELECT FROM pg_collation l WHERE l.oid = a.attcollation AND NOT l.collisdeterministic) THEN 'collated'
 		WHEN t.typcategory = 'A' AND (SELECT typlen > 0 FROM pg_type WHERE oid = t.typelem) THEN 'array' ELSE t.typname END,
 	'Bytes', CASE WHEN t.typlen > 0 THEN t.typlen WHEN t.typcategory IN ('N', 'I', 'R') THEN 0

@@ -79,7 +79,7 @@ func Parse(d sqltext.Dialect, text string) (*Statement, error) {
 	}
 	s := &Statement{}
 	switch first := rest.At(0); {
-	case first.Is("merge"), with.hasWrite():
+	case first.Is("merge"), with.HasWrite():
 		s.Query = t
 	case first.Is("select", "("), len(rest.List) == 0 && verb > 0:
 		s.Query = t
@@ -100,7 +100,11 @@ func Parse(d sqltext.Dialect, text string) (*Statement, error) {
 	return s, nil
 }
 
-func (t Tokens) hasWrite() bool {
+// HasWrite reports whether a query is a MERGE, or has a write inside WITH.
+func (t Tokens) HasWrite() bool {
+	if t.At(0).Is("merge") {
+		return true
+	}
 	for i := range t.List {
 		if t.At(i).Is("(") && t.At(i+1).Is("insert", "update", "delete", "merge") && !t.At(i+2).Is("(") {
 			return true
@@ -112,7 +116,7 @@ func (t Tokens) hasWrite() bool {
 // writesAsQueries turns each UPDATE and DELETE of a WITH clause into a query for its RETURNING list. It fails if there
 // is none, or if one is not used, because the server would then not plan its query.
 func (t Tokens) writesAsQueries(rest Tokens) (_ Tokens, ok bool) {
-	if !t.hasWrite() {
+	if !t.HasWrite() {
 		return t, false
 	}
 
@@ -143,7 +147,7 @@ func (t Tokens) writesAsQueries(rest Tokens) (_ Tokens, ok bool) {
 		}
 		start = end + 1
 	}
-	return result, !result.hasWrite() && result.At(0).Is("with")
+	return result, !result.HasWrite() && result.At(0).Is("with")
 }
 
 // rowsOfWrite returns the query of an UPDATE or DELETE from its FROM on.
