@@ -24,6 +24,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
 	"github.com/mooring-dev/mooring/cmd/test/testbed"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const (
@@ -169,7 +170,7 @@ func TestTrendsOutliveNodesAndControllers(t *testing.T) {
 		fillReplica()
 
 		b.Declare("NodePool", "databases", "nodeSelector: {matchLabels: {kubernetes.io/os: linux}}")
-		b.Policy("orders", "engine: postgresql, clusterLabel: app")
+		b.Policy("orders", "engine: postgresql, clusterLabel: app, autoscale: {mode: Recommend, cpu: {min: 100m, max: 4}}")
 		b.Policy("cache", "engine: redis")
 		b.Policy("batch", "engine: redis")
 
@@ -214,5 +215,16 @@ func TestTrendsOutliveNodesAndControllers(t *testing.T) {
 		}
 
 		awaitVolumeDates(b, dba, map[string]string{"orders-0": testbed.Node2, "orders-1": testbed.Node2})
+		dba.Await(`disk-space.*full in (2[6-9]|3[0-4])\.\d days`, "mooring", "inspect", "--policy", "orders")
+
+		b.Eventually("the policy's status has the dates", func(c *assert.CollectT) {
+			rows := testbed.Get[v1alpha1.DatabasePolicy](b, "orders").Status.Autoscale
+			require.Len(c, rows, 2)
+
+			for _, row := range rows {
+				require.NotNil(c, row.VolumeFullAt, row.Pod)
+				assert.InDelta(c, 30, time.Until(row.VolumeFullAt.Time).Hours()/24, 6, row.Pod)
+			}
+		})
 	})
 }
