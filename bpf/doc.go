@@ -7,9 +7,6 @@
 // Watched.TLSText and ClockFaults set breakpoints in its code, and faults that alter reads or the time overwrite
 // data that the kernel has just written.
 //
-// io_latency.bpf.c times block requests and fsync. It attributes a request by the bio's blkcg, so writeback
-// counts for the database. io_sync.bpf.c times fsync through tracepoints where fentry is unavailable.
-//
 // # Concurrency and failure
 //
 // The fault types are safe for concurrent use. For Statements, only the Read method is.
@@ -23,7 +20,7 @@
 //
 // The network classifiers have a second build (NET_LEGACY), which the agent loads if the kernel rejects the full one.
 // The programs for clock skew are the same everywhere, but the loader replaces missing helpers. Add each object that
-// must load on Linux 4.19 to TestObjectsSuitLinux419.
+// must load on Linux 4.19 to its package's TestObjectsSuitLinux419.
 //
 // # Building and testing
 //

@@ -1,3 +1,3 @@
 // Package kernel has the kernel interfaces that the statement probe, the I/O timer and the faults share: BTF, BPF
-// maps, tracefs, /proc, and the ELF files that uprobes attach to.
+// maps, clocks, probes of features, tracefs, /proc, and the ELF files that uprobes attach to.
 package kernel

@@ -1,0 +1,2 @@
+// Package iofault makes the file operations of a cgroup fail, or alters what they read.
+package iofault
