@@ -46,6 +46,8 @@ type instance struct {
 	// paused is when tracking continues, and ddl when the latest DDL was seen.
 	paused, ddl time.Time
 	denials     int
+	baselines   baselines
+	examination examination
 }
 
 // start reports whether a round is due, and then holds busy.

@@ -110,6 +110,10 @@ func (t *Tracker) Update(ctx context.Context, snap *state.Snapshot) {
 			continue
 		}
 		x := t.track(&in.Instance)
+		if x.startExamination(in, snap.Time) {
+			t.rounds.Go(func() { x.examine(ctx, in, t.slots) })
+		}
+
 		step, ok := t.cfg.Steps.Last(in.ID)
 		if !ok || !x.start(&step, snap.Time) {
 			continue

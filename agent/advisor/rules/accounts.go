@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/sql/indexddl"
 )
 
 // scriptedLogins is the number of logins from which a tool is not run by a person.
@@ -160,7 +161,7 @@ func openRedis(in *Input, r *result) {
 		case a.NoPassword:
 			r.add(a.Name, setRedisPassword, "needs no password")
 		case a.Name != "default" && a.Name != in.OwnUser:
-			r.add(a.Name, "look for nopass in ACL GETUSER "+jsString(a.Name)+", then exempt it",
+			r.add(a.Name, "look for nopass in ACL GETUSER "+indexddl.JSON(a.Name)+", then exempt it",
 				"is not checked: Redis shows its flags only together with password hashes").Tentative = true
 		}
 	}

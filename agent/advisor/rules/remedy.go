@@ -18,9 +18,6 @@ func (in *Input) identifier(parts ...string) string {
 	return sqlshape.Quote(sqlshape.DialectOf(in.Engine), parts...)
 }
 
-// jsString also suits redis-cli.
-func jsString(text string) string { return indexddl.JSON(text) }
-
 // account returns an account's name in SQL.
 func (in *Input) account(a catalog.Account) string {
 	isMariaDBRole := in.Engine == state.MariaDB && a.Host == "" && !a.CanLogin
@@ -66,9 +63,9 @@ func (in *Input) set(name, value string) string {
 	case in.Engine == state.PostgreSQL:
 		return fmt.Sprintf("ALTER SYSTEM SET %s = %s; SELECT pg_reload_conf();", name, literal)
 	case in.Engine == state.Redis:
-		return fmt.Sprintf("CONFIG SET %s %s", name, jsString(value))
+		return fmt.Sprintf("CONFIG SET %s %s", name, indexddl.JSON(value))
 	case in.Engine == state.MongoDB && !strings.Contains(name, ".") && bareValue.MatchString(value):
-		return fmt.Sprintf(`db.adminCommand({"setParameter": 1, %s: %s})`, jsString(name), value)
+		return fmt.Sprintf(`db.adminCommand({"setParameter": 1, %s: %s})`, indexddl.JSON(name), value)
 	case in.Engine == state.MongoDB:
 		return inFile
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/sql/indexddl"
 )
 
 // builtIn has the accounts that servers and their packages create for administration. A member of an InnoDB Cluster
@@ -46,9 +47,9 @@ func (in *Input) accountEntries() (all []entry) {
 		case state.PostgreSQL:
 			remedy = "ALTER ROLE " + in.account(a) + " NOLOGIN;"
 		case state.Redis:
-			remedy = "ACL DELUSER " + jsString(a.Name)
+			remedy = "ACL DELUSER " + indexddl.JSON(a.Name)
 		case state.MongoDB:
-			remedy = fmt.Sprintf("db.getSiblingDB(%s).dropUser(%s)", jsString(a.Database), jsString(a.Name))
+			remedy = fmt.Sprintf("db.getSiblingDB(%s).dropUser(%s)", indexddl.JSON(a.Database), indexddl.JSON(a.Name))
 		}
 		all = append(all, entry{a.ID(), remedy, func(l Login) bool { return mayAdmit(a, l) }})
 	}

@@ -12,8 +12,9 @@ import (
 func (p *Plan) Align(reply *agentpb.QueryPlanReply) {
 	var aligned []*agentpb.IndexAdvice
 	shown := map[Index]bool{}
-	for _, own := range adviceByIndex(reply.GetAdvice()) {
-		first := own[0]
+	advised := reply.AdvisedIndexes()
+	for _, own := range advised {
+		first := own.IndexAdvice
 		hasKeys := func(a Addition) bool { return slices.Equal(a.Keys, first.GetKeys()) }
 		serving := helping(p.Add, reply, first)
 		leftOut := slices.DeleteFunc(helping(p.LeftOut, reply, first), func(a Addition) bool { return !hasKeys(a) })
@@ -21,12 +22,12 @@ func (p *Plan) Align(reply *agentpb.QueryPlanReply) {
 		if len(leftOut) > 0 {
 			reply.Notes = append(reply.Notes, fmt.Sprintf("the database's index plan leaves out %s: %s", leftOut[0].Title(), leftOut[0].Reason))
 			if leftOut[0].Reason != reasonWrites {
-				aligned = append(aligned, own...)
+				aligned = append(aligned, entriesOf(own)...)
 			}
 			continue
 		}
 		if len(serving) == 0 {
-			aligned = append(aligned, own...)
+			aligned = append(aligned, entriesOf(own)...)
 			continue
 		}
 
@@ -39,22 +40,10 @@ func (p *Plan) Align(reply *agentpb.QueryPlanReply) {
 			rank := 1 + slices.IndexFunc(p.Add, func(other Addition) bool { return other.Index == a.Index })
 			reply.Notes = append(reply.Notes, fmt.Sprintf("%s is index %d of %d in the database's plan: see `kubectl mooring index-plan`",
 				a.Title(), rank, len(p.Add)))
-			aligned = append(aligned, a.advice(reply.GetAdvice())...)
+			aligned = append(aligned, entriesOf(a.advice(advised))...)
 		}
 	}
 	reply.Advice = aligned
-}
-
-// adviceByIndex groups the statements that create one index.
-func adviceByIndex(advice []*agentpb.IndexAdvice) (groups [][]*agentpb.IndexAdvice) {
-	for _, a := range advice {
-		if a.GetContinues() && len(groups) > 0 {
-			groups[len(groups)-1] = append(groups[len(groups)-1], a)
-		} else {
-			groups = append(groups, []*agentpb.IndexAdvice{a})
-		}
-	}
-	return groups
 }
 
 // helping returns the additions that help a statement on the table of its advice.
@@ -74,27 +63,40 @@ func helping(all []Addition, reply *agentpb.QueryPlanReply, advice *agentpb.Inde
 }
 
 // advice prefers the statement's own advice for the same index, which has the server's costs.
-func (a Addition) advice(own []*agentpb.IndexAdvice) (all []*agentpb.IndexAdvice) {
-	for _, group := range adviceByIndex(own) {
-		if group[0].GetUndo() == a.Undo {
-			return group
+func (a Addition) advice(own []agentpb.AdvisedIndex) agentpb.AdvisedIndex {
+	for _, x := range own {
+		if x.GetUndo() == a.Undo {
+			return x
 		}
 	}
 
-	for i, statement := range a.Create {
-		all = append(all, &agentpb.IndexAdvice{
-			Schema:    a.Schema,
-			Table:     a.Table,
-			Keys:      a.Keys,
-			Ddl:       statement,
-			Continues: i > 0,
-		})
-		if i == 0 {
-			all[0].Undo = a.Undo
-			all[0].Bytes = a.Bytes
-			all[0].Helps = affected(a.Helps)
-			all[0].Writes = affected(a.Writes)
+	first := &agentpb.IndexAdvice{
+		Schema: a.Schema,
+		Table:  a.Table,
+		Keys:   a.Keys,
+		Undo:   a.Undo,
+		Bytes:  a.Bytes,
+		Helps:  affected(a.Helps),
+		Writes: affected(a.Writes),
+	}
+	return agentpb.AdvisedIndex{IndexAdvice: first, Statements: a.Create}
+}
+
+// entriesOf is the inverse of agentpb.QueryPlanReply.AdvisedIndexes.
+func entriesOf(x agentpb.AdvisedIndex) (all []*agentpb.IndexAdvice) {
+	for i, statement := range x.Statements {
+		entry := x.IndexAdvice
+		if i > 0 {
+			entry = &agentpb.IndexAdvice{
+				Schema:    x.GetSchema(),
+				Table:     x.GetTable(),
+				Keys:      x.GetKeys(),
+				Confirmed: x.GetConfirmed(),
+				Continues: true,
+			}
 		}
+		entry.Ddl = statement
+		all = append(all, entry)
 	}
 	return all
 }

@@ -18,6 +18,9 @@ type IndexPlan struct {
 // Without Wide, these limit the statements of an index, and the entries of a list that needs no action.
 const briefStatements, briefEntries = 3, 5
 
+// briefText is the width of a statement that is named before a reason.
+const briefText = 60
+
 // Sections returns the additions, the drops, and what the plan has not decided.
 func (v IndexPlan) Sections(p *query.IndexPlan) []string {
 	sections := []string{
@@ -43,7 +46,7 @@ func (v IndexPlan) Sections(p *query.IndexPlan) []string {
 		undecided = append(undecided, d.String()+": "+d.Description())
 	}
 	for _, s := range p.Unexamined {
-		unexamined = append(unexamined, "digest "+s.Digest+": "+s.Reason)
+		unexamined = append(unexamined, s.Digest+" ("+Cut(s.Text, briefText)+"): "+s.Reason)
 	}
 	for _, gap := range p.Gaps {
 		gaps = append(gaps, gap.Description(len(p.Members)))

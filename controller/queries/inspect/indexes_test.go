@@ -49,6 +49,7 @@ func TestTheAuditShowsTheDropsOfThePlan(t *testing.T) {
 	replies := idleIndex()
 	w, a := auditor(replies)
 	w.policy.Spec.Probe.Plans = true
+	a.Inspector = w.inspector()
 	a.Workloads = oldWorkloads{}
 
 	plans, err := a.IndexPlans(t.Context(), "db", v1alpha1.DiagnosticQuerySpec{})

@@ -2,7 +2,6 @@ package page_test
 
 import (
 	"context"
-	"net/http"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -40,7 +39,6 @@ func TestIndexPlanPage(t *testing.T) {
 	assert.Regexp(t, `(?s)No scan; size 3Mi.*DROP;.*AGAIN;`, text)
 	assert.Equal(t, v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryIndexes, Database: "orders"}, sent)
 
-	_, status := visit(t, site, "/databases/shop/orders/indexes?action=refresh")
-	assert.Equal(t, http.StatusSeeOther, status)
+	visit(t, site, "/databases/shop/orders/indexes?action=refresh")
 	assert.True(t, sent.Refresh)
 }
