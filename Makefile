@@ -223,7 +223,7 @@ plans-test: testbed ## execution plans, from a dropped index to the advice on ea
 	@$(SETUP) hypopg
 	@$(SETUP) browser
 	@$(if $(RUN),$(SETUP) tidb)
-	$(SCENARIO_TEST) -v -run '^TestPlans$(RUN)$$'
+	$(SCENARIO_TEST) -v -run '^TestPlans$(or $(RUN),(ForADatabase)?)$$'
 	$(if $(RUN),,go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^Test(DriversWithPlans|PlansDoNoHarm)$$' ./cmd/test/drivers)
 
 records-test: testbed ## records against the slow logs and pgAudit, and a trace through PgBouncer in a browser; needs micromamba
@@ -436,6 +436,10 @@ bench-advice: need-root ## index advice for hard statements, judged by real serv
 	@$(SETUP) engines
 	@$(SETUP) hypopg
 	go test -tags $(TAGS),servers -count 1 -timeout 30m -v -run '^TestAdviceOn$(RUN)' ./agent/advisor/planner
+
+bench-index-plan: testbed ## the index plan for WordPress, against all indexes that its single statements get
+	@$(SETUP) wordpress
+	$(SCENARIO_TEST) -v -run '^TestBenchIndexPlan$$'
 
 bench-pin: vm ## the estimated and the real duration of a NUMA migration, with 10 and 150 backends
 	go test -tags $(TAGS),kernel -timeout 30m -run '^$$' -bench '^BenchmarkEstimate$$' -benchtime 1x \

@@ -11,7 +11,8 @@ usage() {
 	cat <<USAGE
 usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | kube |
                 kubernetes VERSION | node NAME | profile NAME | operators | servers | engines | patroni |
-                drivers | workloads | gateways | tidb | vitess | alertmanager | exporters | hypopg | pgaudit | all
+                drivers | workloads | gateways | tidb | vitess | alertmanager | exporters | hypopg | pgaudit |
+                wordpress | all
   vm              QEMU, the guest's Debian tree and the 6.1 kernel
   kernel VERSION  another kernel: 5.10, 6.1 or 6.12
                   Append arm64 to vm or kernel for an emulated arm64 guest.
@@ -21,6 +22,7 @@ usage: setup.sh build | vm | kernel VERSION | control | containerd | browser | k
   exporters       Debian's node, PostgreSQL and Redis exporters, for the comparison of costs
   hypopg          the PostgreSQL extension HypoPG, for the tests of index advice
   pgaudit         the PostgreSQL extension pgAudit, for the tests of audit rules
+  wordpress       WordPress and PHP, for the benchmark of index plans
   containerd      control, and containerd 1.7 from Debian 13, for the test of runtime updates
   browser         headless Chromium, for the tests of reports and the web UI
   kube            vm, control, Kubernetes, containerd and Helm. Kubernetes and Helm come from
@@ -396,6 +398,18 @@ exporters() {
 	say "unpacking ${packages[*]} into $cache/exporters"
 	unpack "$made" "${packages[@]}"
 	put "$made" "$cache/exporters" "$stamp"
+}
+
+# wordpress unpacks WordPress, and PHP with its libraries.
+wordpress() {
+	local stamp made=$work/wordpress php=(php8.2-cli php8.2-mysql) packages=(wordpress libphp-phpmailer php-getid3)
+	stamp=$(stamp_of "${php[@]}" "${packages[@]}")
+	! stamp_is "$cache/wordpress" "$stamp" || return 0
+	say "unpacking WordPress and PHP into $cache/wordpress"
+	unpack "$made" --with-libraries "${php[@]}"
+	rm -r "$made.debs"
+	unpack "$made" "${packages[@]}"
+	put "$made" "$cache/wordpress" "$stamp"
 }
 
 # extension unpacks an extension of PostgreSQL 15.
@@ -777,6 +791,7 @@ kernel/2 | kernel/3) locked kernel "${@:2}" ;;
 control/1) locked control ;;
 alertmanager/1) locked alertmanager ;;
 exporters/1) locked exporters ;;
+wordpress/1) locked wordpress ;;
 hypopg/1 | pgaudit/1) locked extension "$1" ;;
 containerd/1) locked old_containerd ;;
 browser/1) locked browser ;;

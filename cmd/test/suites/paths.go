@@ -14,7 +14,7 @@ var (
 	statements = probe.and(code("agent/statements/digest", "agent/sql/sqltext", "agent/statements/monitor", "agent/statements/session"))
 	records    = code("agent/statements/record", "agent/storage/recordstore", "agent/sql/sqltext")
 	plans      = code("agent/advisor/plans", "agent/advisor/planner", "agent/advisor/indexadvice", "agent/statements/sample",
-		"agent/sql/sqlshape", "agent/database/catalog", "deploy/probes/plans")
+		"agent/sql/sqlshape", "agent/sql/indexplan", "agent/database/catalog", "deploy/probes/plans")
 	inspection = tests("agent/advisor/inspection").and(code("agent/advisor/rules", "agent/database/catalog", "deploy/probes"))
 
 	limits    = code("agent/system/cgroup", "agent/resources/writer", "agent/resources/resize")
