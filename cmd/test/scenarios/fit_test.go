@@ -16,12 +16,12 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/testbed"
 )
 
-// newDatabase needs three nodes with 1Gi.
+// newDatabase needs three nodes with 4Gi.
 const newDatabase = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: billing}, spec: {replicas: 3, selector: {matchLabels: {app: billing}},
 template: {metadata: {labels: {app: billing}}, spec: {
   affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [
     {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: billing}}}]}},
-  containers: [{name: main, image: debian, command: [sleep, infinity], resources: {requests: {cpu: 10m, memory: %s}}}]}}}}`
+  containers: [{name: main, image: debian, command: [sleep, infinity], resources: {requests: {cpu: 10m, memory: 4Gi}}}]}}}}`
 
 // A pod cannot grow on its node. Of the others, one is tainted, one has the pod's peer, and one is in another zone than
 // its volume. Mooring names a node only once the real scheduler accepts it.
@@ -48,7 +48,7 @@ func TestSuggestedNodesTakeThePod(t *testing.T) {
 		assert.Regexp(t, `node-4 .* does-not-fit .* the volume of claim "orders-0"`, out)
 		assert.NotContains(t, out, "batch-0")
 
-		out = failingKubectl(b, tenant, fmt.Sprintf(newDatabase, "1Gi"), "mooring", "capacity", "-f", "-")
+		out = failingKubectl(b, tenant, newDatabase, "mooring", "capacity", "-f", "-")
 		assert.Contains(t, out, "A node was found for 2 of 3 pods")
 
 		b.Kubectl("taint", "node", testbed.Node2, "dedicated-")
