@@ -1,6 +1,8 @@
 package wiring
 
 import (
+	"maps"
+
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -70,8 +72,9 @@ func Strip(o any) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.Annotations = map[string]string{podspec.Annotation: packed}
+	out.Annotations = packed
 	if networks, ok := pod.Annotations[kube.NetworkStatusAnnotation]; ok {
+		out.Annotations = maps.Clone(packed)
 		out.Annotations[kube.NetworkStatusAnnotation] = networks
 	}
 	for _, c := range pod.Status.Conditions {

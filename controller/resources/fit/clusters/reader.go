@@ -79,7 +79,7 @@ func (r *Reader) snapshot(ctx context.Context, factor time.Duration) (*Snapshot,
 	}
 
 	// Callers share the result, so the one that leaves first must not cancel it.
-	result := r.reading.DoChan("", func() (any, error) { return r.refresh(context.WithoutCancel(ctx)) })
+	result := r.reading.DoChan("", func() (any, error) { return r.refresh(context.WithoutCancel(ctx), factor) })
 	select {
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -88,7 +88,7 @@ func (r *Reader) snapshot(ctx context.Context, factor time.Duration) (*Snapshot,
 	}
 }
 
-func (r *Reader) refresh(ctx context.Context) (s *Snapshot, err error) {
+func (r *Reader) refresh(ctx context.Context, factor time.Duration) (s *Snapshot, err error) {
 	// A panic in DoChan would end the controller.
 	defer func() {
 		bug := recover()
@@ -105,7 +105,7 @@ func (r *Reader) refresh(ctx context.Context) (s *Snapshot, err error) {
 	}
 	if s.reuse > 0 {
 		r.last.Store(s)
-		time.AfterFunc(backgroundFactor*s.reuse, func() { r.last.CompareAndSwap(s, nil) })
+		time.AfterFunc(factor*s.reuse, func() { r.last.CompareAndSwap(s, nil) })
 	}
 	return s, nil
 }

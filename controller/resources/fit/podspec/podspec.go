@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/lru"
 
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
@@ -110,20 +111,31 @@ func reduceStatuses(statuses []corev1.ContainerStatus) []corev1.ContainerStatus 
 	return reduced
 }
 
-// Pack encodes the reduced spec and status of a pod. They then take a tenth of the memory.
-func Pack(pod *corev1.Pod) (string, error) {
+// recent has the results of Pack by their content. The pods of one template share one, unless they have their own claims.
+var recent = lru.New(1024)
+
+// Pack returns annotations with the reduced spec and status of a pod, which then take a tenth of the memory. The caller
+// must not modify them.
+func Pack(pod *corev1.Pod) (map[string]string, error) {
 	packed, found := pod.Annotations[Annotation]
-	if found {
-		return packed, nil
+	if !found {
+		reduced := Reduce(pod)
+		reduced.ObjectMeta = metav1.ObjectMeta{}
+		reduced.Spec.NodeName = ""
+		encoded, err := reduced.Marshal()
+		if err != nil {
+			return nil, fmt.Errorf("encode pod %q: %w", pod.Name, err)
+		}
+		packed = string(encoded)
 	}
 
-	reduced := Reduce(pod)
-	reduced.ObjectMeta = metav1.ObjectMeta{}
-	encoded, err := reduced.Marshal()
-	if err != nil {
-		return "", fmt.Errorf("encode pod %q: %w", pod.Name, err)
+	shared, found := recent.Get(packed)
+	if found {
+		return shared.(map[string]string), nil
 	}
-	return string(encoded), nil
+	annotations := map[string]string{Annotation: packed}
+	recent.Add(packed, annotations)
+	return annotations, nil
 }
 
 // Unpack returns a cached pod with its reduced spec and status. It returns any other pod as it is.
@@ -139,6 +151,7 @@ func Unpack(cached *corev1.Pod) (*corev1.Pod, error) {
 		return nil, fmt.Errorf("decode pod %q: %w", cached.Name, err)
 	}
 	pod.ObjectMeta = cached.ObjectMeta
+	pod.Spec.NodeName = cached.Spec.NodeName
 	pod.Status.NominatedNodeName = cached.Status.NominatedNodeName
 	return pod, nil
 }
