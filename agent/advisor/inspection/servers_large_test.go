@@ -69,7 +69,7 @@ func (s *server) compareLatency(client *activeprobe.Session) {
 	}()
 	during, took := latencies(s.t, client, done), time.Since(start)
 	after := idle()
-	for _, name := range []string{"primary-keys", "duplicate-indexes", "no-password"} {
+	for _, name := range []string{"primary-keys", "duplicate-indexes", "no-password", "sequences", "bloat"} {
 		require.False(s.t, checkOf(s.t, reply, name).Incomplete, "%v", checkOf(s.t, reply, name))
 	}
 	require.Regexp(s.t, `checked 1000\d tables`, checkOf(s.t, reply, "primary-keys").Summary)
@@ -104,9 +104,9 @@ func startLargePostgres(t *testing.T) *server {
 
 func TestLargePostgreSQL(t *testing.T) {
 	s := startLargePostgres(t)
-	s.repeat(0, largeTables, "CREATE TABLE t# (id int PRIMARY KEY, a int); CREATE INDEX ON t# (a)")
+	s.repeat(0, largeTables, "CREATE TABLE t# (id serial PRIMARY KEY, a int REFERENCES t#); CREATE INDEX ON t# (a)")
 	s.repeat(0, largeAccounts, "CREATE USER u#")
-	s.run(t, "ANALYZE pg_class, pg_index, pg_constraint, pg_depend; CHECKPOINT")
+	s.run(t, "ANALYZE pg_class, pg_index, pg_constraint, pg_depend, pg_sequence, pg_attrdef, pg_attribute; CHECKPOINT")
 	s.compareLatency(s.admin)
 }
 
@@ -114,7 +114,7 @@ func TestLargeMariaDB(t *testing.T) {
 	s := startMariaDB(t, "--innodb-flush-log-at-trx-commit=0", "--innodb-file-per-table=0", "--sync-frm=0", "--userstat", "--debug-no-sync")
 	s.grant("inspection/mariadb.sql")
 	s.run(t, "CREATE DATABASE shop; USE shop")
-	s.repeat(0, largeTables, "CREATE TABLE t# (id int PRIMARY KEY, a int, KEY (a))")
+	s.repeat(0, largeTables, "CREATE TABLE t# (id int PRIMARY KEY AUTO_INCREMENT, a int, KEY (a))")
 	s.repeat(0, largeAccounts, "CREATE USER u# IDENTIFIED BY 'x'")
 	s.compareLatency(s.admin)
 }

@@ -151,6 +151,11 @@ func TestOnPostgreSQLWithRisks(t *testing.T) {
 		require.Error(t, err)
 	}
 	s.run(t, postgresFaults[prepare:])
+	// A user's own functions must not be trusted.
+	s.run(t, `CREATE SCHEMA mooring; GRANT USAGE ON SCHEMA mooring TO PUBLIC;
+		CREATE FUNCTION mooring.sequence_value(oid) RETURNS bigint LANGUAGE sql SECURITY DEFINER AS 'SELECT 1::bigint';
+		CREATE FUNCTION mooring.row_width(oid, int2[]) RETURNS float8 LANGUAGE sql SECURITY DEFINER AS 'SELECT 9999::float8';
+		ALTER FUNCTION mooring.sequence_value OWNER TO app; ALTER FUNCTION mooring.row_width OWNER TO app`)
 	s.track()
 
 	result := s.inspect()

@@ -67,3 +67,13 @@ func TestTheStatementsOfALoginAreRecorded(t *testing.T) {
 		measuredDigest("SET SESSION autocommit=1", time.Now(), 1),
 	}), 2)
 }
+
+func TestAPreparedStatementOfPostgreSQLIsRecorded(t *testing.T) {
+	own := newOwnDigests(time.Now())
+	s := newPostgres(nil, Target{own: own})
+	s.recordOwn([]byte("/* mooring */ PREPARE page (oid, bool) AS\nSELECT relname FROM pg_class WHERE oid > $1"))
+	s.recordOwn([]byte("/* mooring */ EXECUTE page (0, true)"))
+
+	key := sqltext.Key(sqltext.PostgreSQL|sqltext.Complete, []byte("SELECT relname FROM pg_class WHERE oid > $1"))
+	require.Len(t, own.among([]state.Digest{{ID: fmt.Sprintf("%016x", key)}}), 1)
+}

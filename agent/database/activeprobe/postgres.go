@@ -87,7 +87,13 @@ func loginPostgres(conn net.Conn, t Target, l *Login) (session, error) {
 }
 
 func newPostgres(pg *pgconn.PgConn, t Target) *postgres {
-	return &postgres{pg: pg, own: t.own, dialect: dialectOf(t.Engine), heartbeat: t.Spec.Write == state.WriteReplicated}
+	return &postgres{
+		pg:        pg,
+		own:       t.own,
+		prepared:  map[string][]byte{},
+		dialect:   dialectOf(t.Engine),
+		heartbeat: t.Spec.Write == state.WriteReplicated,
+	}
 }
 
 // dialect contains the queries and defaults of a PostgreSQL-compatible engine.
@@ -121,6 +127,8 @@ func dialectOf(e state.Engine) dialect {
 type postgres struct {
 	pg  *pgconn.PgConn
 	own *ownDigests
+	// prepared has the statements of PREPARE, by their names.
+	prepared map[string][]byte
 	dialect
 	// heartbeat is true if replicas should have a heartbeat row.
 	heartbeat bool
@@ -199,8 +207,23 @@ const heartbeatUnreadable = "the heartbeat table mooring.heartbeat cannot be rea
 
 // send runs a statement.
 func (s *postgres) send(sql string, args [][]byte) *pgconn.Result {
-	s.own.record(sqltext.PostgreSQL|sqltext.Complete, []byte(sql))
+	s.recordOwn([]byte(sql))
 	return s.pg.ExecParams(context.Background(), sql, args, nil, nil, nil).Read()
+}
+
+// recordOwn counts an EXECUTE also for the statement that it runs, as the statement probe does.
+func (s *postgres) recordOwn(text []byte) {
+	const dialect = sqltext.PostgreSQL | sqltext.Complete
+	s.own.record(dialect, text)
+
+	for _, step := range sqltext.Steps(dialect, text) {
+		switch step.Action {
+		case sqltext.Prepare:
+			s.prepared[step.Name] = step.Text
+		case sqltext.Execute:
+			s.own.record(dialect, s.prepared[step.Name])
+		}
+	}
 }
 
 // row runs a statement that returns one row of n columns.

@@ -25,7 +25,7 @@ FROM pg_prepared_xacts ORDER BY prepared LIMIT %d`
 
 	// Any user who may create a schema could have made functions of these names.
 	postgresFunctionsQuery = `/* mooring */ SELECT count(*) = 2 FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
-JOIN pg_roles r ON r.oid = n.nspowner WHERE n.nspname = 'mooring' AND r.rolsuper AND p.prosecdef
+WHERE n.nspname = 'mooring' AND (SELECT bool_and(rolsuper) FROM pg_roles WHERE oid IN (n.nspowner, p.proowner))
 AND (p.proname, oidvectortypes(p.proargtypes)) IN (('sequence_value', 'oid'), ('row_width', 'oid, smallint[]'))
 AND has_schema_privilege(n.oid, 'USAGE') AND has_function_privilege(p.oid, 'EXECUTE')`
 )

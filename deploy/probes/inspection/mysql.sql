@@ -42,7 +42,7 @@ FROM mysql.user u;
 GRANT SELECT ON mooring.accounts TO mooring@localhost;
 
 -- Needed only if the policy forbids triggers or procedures. To list them itself, the account would need privileges that
--- also create and call them. Before MySQL 5.7.22, the checks are unknown if there are any.
+-- also create and call them. Before MySQL 5.7.22, those checks are unknown.
 DROP FUNCTION IF EXISTS mooring.routines;
 CREATE FUNCTION mooring.routines() RETURNS longtext CHARACTER SET utf8mb4 READS SQL DATA SQL SECURITY DEFINER RETURN (
   SELECT /*!50722 JSON_ARRAYAGG( */ JSON_ARRAY(kind, db, owner, name) /*!50722 ) */ FROM (

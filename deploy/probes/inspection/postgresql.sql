@@ -28,15 +28,18 @@ AS 'SELECT type, database, user_name, address, netmask, auth_method FROM pg_hba_
 REVOKE ALL ON FUNCTION mooring.client_rules FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION mooring.client_rules TO mooring;
 
+-- Replacing a function would keep its owner, who could be any user that had created it first.
+DROP FUNCTION IF EXISTS mooring.sequence_value(oid), mooring.row_width(oid, smallint[]);
+
 -- Returns the last value of a sequence. A privilege on the sequence would not cover those that are created later.
-CREATE OR REPLACE FUNCTION mooring.sequence_value(sequence oid) RETURNS bigint
+CREATE FUNCTION mooring.sequence_value(sequence oid) RETURNS bigint
 LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS 'SELECT pg_sequence_last_value($1)';
 REVOKE ALL ON FUNCTION mooring.sequence_value FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION mooring.sequence_value TO mooring;
 
 -- Returns the average width of a table's rows, or of some of its columns, to estimate bloat. pg_stats would also show values.
-CREATE OR REPLACE FUNCTION mooring.row_width(relation oid, columns smallint[]) RETURNS float8
+CREATE FUNCTION mooring.row_width(relation oid, columns smallint[]) RETURNS float8
 LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS 'SELECT sum(stawidth * (1 - stanullfrac)) FROM pg_statistic
   WHERE starelid = $1 AND NOT stainherit AND ($2 IS NULL OR staattnum = ANY ($2))';
