@@ -162,7 +162,12 @@ func (x Index) Columns() (columns []string) {
 
 // Bytes estimates the size of the index. A string is assumed to take a third of the average row.
 func (x Index) Bytes() int64 {
-	const entryBytes, fillPercent, trigramBytes, pageBytes = 16, 90, 3, 16 << 10
+	const (
+		entryBytes   = 16
+		fillPercent  = 90
+		trigramBytes = 3
+		pageBytes    = 16 << 10
+	)
 	rows := max(1, x.Table.LikelyRows())
 	longest := max(fixedBytes, x.Table.DataBytes/rows/3)
 

@@ -42,7 +42,8 @@ func (q *Query) reachesFilter(t sqlshape.Table, seen map[sqlshape.Table]bool) bo
 	return slices.ContainsFunc(q.Structure.Predicates, func(p sqlshape.Predicate) bool {
 		own, _ := q.resolve(p.Column)
 		if p.Operator != sqlshape.Join {
-			return own == t && !p.Alternative && p.Operator != sqlshape.Other && p.Operator != sqlshape.Unequal && slices.ContainsFunc(q.Reads, func(r Read) bool {
+			narrows := !p.Alternative && p.Operator != sqlshape.Other && p.Operator != sqlshape.Unequal
+			return own == t && narrows && slices.ContainsFunc(q.Reads, func(r Read) bool {
 				key, ok := q.keyOf(&r, p.Column)
 				return ok && r.isNamedBy(t) && !isFlag(r.Table, key)
 			})

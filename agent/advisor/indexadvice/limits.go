@@ -14,8 +14,10 @@ const (
 	indexedBytes = 2500
 	// mysqlKeyBytes is the default limit of InnoDB and TiDB.
 	mysqlKeyBytes = 3072
-	// longPrefix fits InnoDB's oldest limit of 767 bytes. shortPrefix is the least that is worth indexing.
-	longPrefix, shortPrefix = 191, 16
+	// longPrefix fits InnoDB's oldest limit of 767 bytes.
+	longPrefix = 191
+	// shortPrefix is the least that is worth indexing.
+	shortPrefix = 16
 	// fixedBytes is enough for a number or a time.
 	fixedBytes = 8
 	// maxCharacterBytes is that of UTF-8.

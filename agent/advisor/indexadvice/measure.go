@@ -9,7 +9,10 @@ import (
 )
 
 // These limit the work of Measure on the server.
-const maxMeasuredReads, maxQuestions = 4, 8
+const (
+	maxMeasuredReads = 4
+	maxQuestions     = 8
+)
 
 // Question asks for a share of a table's rows.
 type Question struct {
@@ -77,14 +80,16 @@ func (q *Query) questions(r *Read) (ids []question, questions []Question) {
 			continue
 		}
 
-		// PostgreSQL has no statistics of an expression.
+		x, fits := q.Dialect.BTree(r.Table, []catalog.Key{f.key}, 1)
 		condition := q.condition(f)
-		if condition != "" && f.key.Function == "" {
+
+		// PostgreSQL has no statistics of an expression, and an index on a prefix ignores the end of a longer value.
+		exceedsPrefix := x.Keys[0].Prefix > 0 && f.longestValue() > x.Keys[0].Prefix
+		isMeasurable := condition != "" && f.key.Function == "" && !exceedsPrefix
+		if isMeasurable {
 			add(question{filter: f.filterID}, Question{Condition: condition})
 		}
-
-		_, fits := q.Dialect.BTree(r.Table, []catalog.Key{f.key}, 1)
-		if f.search == exact && (condition == "" || f.key.Function != "" || !fits) {
+		if f.search == exact && (!isMeasurable || !fits) {
 			add(question{column: f.key.Column}, Question{Column: f.key.Column})
 		}
 	}
@@ -106,6 +111,16 @@ func (q *Query) condition(f filter) string {
 		return strings.Join(parts, " OR ")
 	}
 	return strings.Join(parts, " AND ")
+}
+
+// longestValue returns the length of the filter's longest literal.
+func (f filter) longestValue() (length int) {
+	for _, p := range f.predicates {
+		for _, token := range p.Test.List {
+			length = max(length, len(token.Text))
+		}
+	}
+	return length
 }
 
 // ForgetValues removes the literals, which only Measure needs.

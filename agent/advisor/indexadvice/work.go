@@ -12,8 +12,10 @@ import (
 
 // The unit of work is one row of a table scan.
 const (
-	// fetchWork is that of a row that is found through an index, and coveredWork of one that the index has in full.
-	fetchWork, coveredWork = 4.0, 0.8
+	// fetchWork is that of a row that is found through an index.
+	fetchWork = 4.0
+	// coveredWork is that of a row whose columns are all in the index.
+	coveredWork = 0.8
 	// maxWork is the part of the present work that an index may leave.
 	maxWork = 0.5
 	// steadyShare is the typical share of a value up to which none has more than a tenth of the rows.

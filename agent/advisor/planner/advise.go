@@ -37,8 +37,9 @@ func (p *Planner) advise(r *Result, d *draft) {
 
 	const listed = 3
 	if names := d.undescribed(r.Tables); len(names) > 0 {
+		examples := strings.Join(names[:min(len(names), listed)], ", ")
 		r.addGap(fmt.Sprintf("no index is searched for %d of the plan's tables, such as %s: Mooring describes only the %d most costly, "+
-			"and no foreign table or one that its account cannot see", len(names), strings.Join(names[:min(len(names), listed)], ", "), maxTables))
+			"and no foreign table or one that its account cannot see", len(names), examples, maxTables))
 	}
 }
 

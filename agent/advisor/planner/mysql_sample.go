@@ -13,14 +13,16 @@ import (
 // MySQL has no statistics of a column without an index, so the server counts in a sample of the table. Only the counts
 // leave it. The sample has windows along a numeric primary key, and otherwise the rows at both ends.
 const (
-	sampleWindows, sampleRows = 32, 1024
+	sampleWindows = 32
+	sampleRows    = 1024
 
 	mysqlBounds = `/* mooring */ SELECT (@mooring_first := low) IS NULL, (@mooring_step := (high - low) DIV %d + 1) IS NULL
 FROM (SELECT CAST(MIN(%[2]s) AS DECIMAL(30)) low, CAST(MAX(%[2]s) AS DECIMAL(30)) high FROM %[3]s) bounds`
 	mysqlWindow = ` WHERE %s >= @mooring_first + %d * @mooring_step AND %[1]s < @mooring_first + %[3]d * @mooring_step ORDER BY %[1]s LIMIT %[4]d`
 	// These return the size of the sample, and the number of rows that match or of pairs of rows with one value.
 	mysqlMatches = `/* mooring */ SELECT COUNT(*), SUM(result) FROM (%s) sample`
-	mysqlPairs   = `/* mooring */ SELECT SUM(n), SUM(IF(result IS NULL, 0, n * (n - 1))) FROM (SELECT result, COUNT(*) n FROM (%s) sample GROUP BY result) counts`
+	mysqlPairs   = `/* mooring */ SELECT SUM(n), SUM(IF(result IS NULL, 0, n * (n - 1))) ` +
+		`FROM (SELECT result, COUNT(*) n FROM (%s) sample GROUP BY result) counts`
 	// mysqlHash stands for a value by as much of it as an index on a prefix has.
 	mysqlHash = `CRC32(LEFT(%s, 191))`
 )

@@ -5,6 +5,7 @@ package planner
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
@@ -136,6 +137,12 @@ var mysqlFurtherCases = []hardCase{
 		setup: mysqlTable("special", "post int, body text, a int, FOREIGN KEY (post) REFERENCES post (id) ON DELETE CASCADE", "n, 'word', n", "") +
 			"ALTER TABLE special ADD b int AS (a + 1) VIRTUAL; ALTER TABLE special ADD FULLTEXT (body)",
 		query: "SELECT pad FROM special WHERE a = {5}",
+	},
+	{
+		name:    "common prefix",
+		setup:   mysqlTable("address", "url text", "concat(repeat('x', 200), n)", ""),
+		query:   "SELECT pad FROM address WHERE url = {'" + strings.Repeat("x", 200) + "5'}",
+		noIndex: true,
 	},
 	{name: "virtual column", query: "SELECT pad FROM special WHERE b = {5}"},
 	{name: "subquery", query: "SELECT pad FROM job WHERE id IN (SELECT id FROM either WHERE payer = {5})"},

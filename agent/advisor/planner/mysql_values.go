@@ -30,7 +30,10 @@ type standIns struct {
 // literalMode selects whether the literals that are compared for equality get stand-ins too.
 type literalMode bool
 
-const keepLiterals, replaceLiterals literalMode = false, true
+const (
+	keepLiterals    literalMode = false
+	replaceLiterals literalMode = true
+)
 
 // bind returns the query with a value for each parameter. It sets the basis of the draft.
 func (m *mysql) bind(d *draft, query sqlshape.Tokens, mode literalMode) (_ sqlshape.Tokens, err error) {
