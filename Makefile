@@ -196,6 +196,7 @@ scenarios-quick: testbed ## five scenarios, from a real statement to Mooring's a
 scenarios: testbed ## the scenarios on the host test bed (RUN=REGEXP selects some); needs micromamba
 	@$(SETUP) kubernetes 1.24
 	@$(SETUP) workloads
+	@$(SETUP) hypopg
 	@$(SETUP) browser
 	$(SCENARIO_TEST) -v -parallel 100 -run '$(RUN)' -skip '^Test(Bench|Distributed|Plans|Records$$)|$(MEASUREMENTS)'
 
@@ -223,7 +224,7 @@ plans-test: testbed ## execution plans, from a dropped index to the advice on ea
 	@$(SETUP) hypopg
 	@$(SETUP) browser
 	@$(if $(RUN),$(SETUP) tidb)
-	$(SCENARIO_TEST) -v -run '^TestPlans$(or $(RUN),(ForADatabase)?)$$'
+	$(SCENARIO_TEST) -v -run '^TestPlans$(RUN)$$'
 	$(if $(RUN),,go test -tags $(TAGS),drivers -count 1 -timeout 20m -run '^Test(DriversWithPlans|PlansDoNoHarm)$$' ./cmd/test/drivers)
 
 records-test: testbed ## records against the slow logs and pgAudit, and a trace through PgBouncer in a browser; needs micromamba

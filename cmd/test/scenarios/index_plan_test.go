@@ -94,9 +94,9 @@ type shop struct {
 	work func(statement string) float64
 }
 
-// TestPlansForADatabase runs every statement that Mooring prints for a database, as a DBA would paste them. With
+// TestIndexPlan runs every statement that Mooring prints for a database, as a DBA would paste them. With
 // MOORING_TEST_LOGS, it keeps the output and a picture of the page.
-func TestPlansForADatabase(t *testing.T) {
+func TestIndexPlan(t *testing.T) {
 	testbed.Run(t, testbed.Options{AgentFlags: []string{"--history-min-free=0"}}, func(b *testbed.Bed) {
 		b.Probe("mooring")
 		b.Together(map[string]func(*testbed.Bed){

@@ -52,7 +52,7 @@ func hostSuites() []suite {
 		{"monitoring", release, "make monitoring", 2, asRoot, panels},
 		{"inspection", release, "make inspection-test", 4, withConda, inspection},
 		{"records", release, "make records-test", 2, withConda, records.and(scenarioFiles("records_test.go"))},
-		{"plans", release, "make plans-test", 5, withConda, plans.and(driverTests, scenarioFiles("plans_test.go", "index_plan_test.go"))},
+		{"plans", release, "make plans-test", 4, withConda, plans.and(driverTests, scenarioFiles("plans_test.go"))},
 		{"scenarios", release, "make scenarios", 30, withConda, product.and(testBed, tests("cmd/test/scenarios"))},
 		{"distributed", release, "make distributed-test", 28, withConda, distributed},
 		{"fuzz", release, "make fuzz", 10, asRoot, parsers},
