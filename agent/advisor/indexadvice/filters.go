@@ -50,12 +50,15 @@ type filter struct {
 
 // filters returns those of a Read in the order of the statement.
 func (q *Query) filters(r *Read) []filter {
+	// PostgreSQL's plan has all conditions, so there is no need to guess to which use of a table one belongs.
+	onlyJoins := q.Dialect == Postgres && q.isAmbiguous(r)
+
 	var written, planned []filter
 	for _, p := range q.Structure.Predicates {
 		if p.Operator == sqlshape.Join && !q.owns(r, p.Column) {
 			p.Column, p.Other = p.Other, p.Column
 		}
-		if q.owns(r, p.Column) {
+		if q.owns(r, p.Column) && (!onlyJoins || p.Operator == sqlshape.Join) {
 			written = q.addPredicate(written, r, p)
 		}
 	}
@@ -86,6 +89,17 @@ func (q *Query) filters(r *Read) []filter {
 		}
 	}
 	return slices.DeleteFunc(written, func(f filter) bool { return defeated[f.key.Column] && f.search != mismatched })
+}
+
+// isAmbiguous reports whether the statement has a Read's table more than once without an alias.
+func (q *Query) isAmbiguous(r *Read) bool {
+	uses := 0
+	for _, t := range q.Structure.Tables {
+		if t.Alias == t.Name && r.isNamedBy(t) {
+			uses++
+		}
+	}
+	return uses > 1
 }
 
 func (q *Query) addPredicate(filters []filter, r *Read, p sqlshape.Predicate) []filter {

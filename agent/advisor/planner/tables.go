@@ -154,14 +154,18 @@ func (d *draft) readOf(n *node, dialect sqltext.Dialect, table *catalog.Table) i
 		r.Examined = min(r.Examined, rows)
 	}
 
+	hasStandIns := d.basis == agentpb.BasisGeneric && dialect.Engine() != sqltext.PostgreSQL
 	for _, condition := range own.conditions {
 		tokens, _ := sqlshape.Tokenize(dialect, condition)
 		for _, p := range tokens.Predicates() {
+			if hasStandIns && (p.Operator == sqlshape.Prefix || p.Operator == sqlshape.Substring) {
+				continue
+			}
+			if hasStandIns {
+				p.Test = sqlshape.Tokens{}
+			}
 			if p.Column.Qualifier == alias {
 				p.Column.Qualifier = r.Alias
-			}
-			if d.basis == agentpb.BasisGeneric && dialect.Engine() != sqltext.PostgreSQL { // its values are stand-ins
-				p.Test = sqlshape.Tokens{}
 			}
 			r.Predicates = append(r.Predicates, p)
 		}
