@@ -91,10 +91,10 @@ WHERE c.oid > $1::oid AND c.relpages >= (10 << 20) / current_setting('block_size
 AND (c.relkind IN ('r', 'm') OR c.relkind = 'i' AND c.relam = 403 AND i.indisvalid AND i.indexprs IS NULL) ORDER BY c.oid LIMIT $2::int`
 
 const (
-	// riskPage is the number of objects in a request. It is below the locks that a transaction has by default.
+	// riskPage is the number of foreign keys or sizes in a request. Opening a sequence takes as long as describing a table.
 	riskPage = 40
 	// sequencesPerSession limits the memory of a session, which keeps each sequence that it has opened.
-	sequencesPerSession = 25 * riskPage
+	sequencesPerSession = 100 * postgresPage
 )
 
 func postgresSlots(s *survey) (err error) {
@@ -143,10 +143,10 @@ func postgresRisks(s *survey, tables []*Table) {
 }
 
 // eachInPages visits all rows of a query that takes an OID and the size of a page. visit returns the row's OID.
-func eachInPages[T any](s *survey, query, things string, visit func(T) (uint32, error)) error {
+func eachInPages[T any](s *survey, query string, page int, things string, visit func(T) (uint32, error)) error {
 	var after uint32
-	for range maxIndexes / riskPage {
-		rows, err := reply.Query[T](s, query, fmt.Sprint(after), fmt.Sprint(riskPage))
+	for range maxIndexes / page {
+		rows, err := reply.Query[T](s, query, fmt.Sprint(after), fmt.Sprint(page))
 		if err != nil {
 			return err
 		}
@@ -157,7 +157,7 @@ func eachInPages[T any](s *survey, query, things string, visit func(T) (uint32, 
 				return err
 			}
 		}
-		if len(rows) != riskPage {
+		if len(rows) != page {
 			return nil
 		}
 	}
@@ -175,7 +175,7 @@ func postgresReferences(s *survey) error {
 		Columns  []string
 		Indexed  bool
 	}
-	return eachInPages(s, postgresReferencesQuery, "foreign keys", func(row referenceRow) (uint32, error) {
+	return eachInPages(s, postgresReferencesQuery, riskPage, "foreign keys", func(row referenceRow) (uint32, error) {
 		if len(s.Risks.References) >= maxIndexes {
 			return 0, tooMany(maxIndexes, "foreign keys")
 		}
@@ -240,7 +240,7 @@ func postgresFreeSpace(s *survey, tables []*Table, hasFunctions bool) error {
 		byName[t.Name] = t
 	}
 
-	return eachInPages(s, fmt.Sprintf(postgresSpaceQuery, width), "large tables", func(row spaceRow) (uint32, error) {
+	return eachInPages(s, fmt.Sprintf(postgresSpaceQuery, width), riskPage, "large tables", func(row spaceRow) (uint32, error) {
 		t := byName[Name{row.Schema, row.Table}]
 		if t == nil { // it belongs to an extension
 			return row.OID, nil
@@ -319,7 +319,7 @@ func postgresSequences(s *survey, hasFunctions bool) error {
 	}
 
 	opened := 0
-	return eachInPages(s, fmt.Sprintf(postgresSequencesQuery, value), "sequences", func(row sequenceRow) (uint32, error) {
+	return eachInPages(s, fmt.Sprintf(postgresSequencesQuery, value), postgresPage, "sequences", func(row sequenceRow) (uint32, error) {
 		q, ends := row.sequence()
 		q.Database = s.database
 		switch {
