@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +44,8 @@ func (x *instance) statementsOf(in *state.InstanceStatus, now time.Time) (all []
 	examined := 0
 	for _, u := range digests {
 		s, counts := x.statementOf(in.Engine, u, now)
-		if !counts {
+		isOwn := in.Active != nil && slices.Contains(in.Active.Digests, u.ID)
+		if !counts || isOwn {
 			continue
 		}
 
@@ -69,7 +71,12 @@ func (x *instance) statementOf(engine state.Engine, u traffic, now time.Time) (_
 	}
 
 	shape, err := sqlshape.Parse(sqlshape.DialectOf(engine), strings.TrimSuffix(u.Text, sqltext.Omission))
-	return statement{traffic: u, shape: shape}, err == nil || errors.Is(err, sqlshape.ErrUnreadable)
+	if err != nil {
+		return statement{traffic: u}, errors.Is(err, sqlshape.ErrUnreadable)
+	}
+
+	mayHaveTables := shape.Verb != "" || shape.Query.Contains("from", "merge") || strings.Contains(u.Text, sqltext.Omission)
+	return statement{traffic: u, shape: shape}, mayHaveTables
 }
 
 func digestsToExamine(statements []statement) (digests []string) {

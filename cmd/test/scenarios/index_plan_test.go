@@ -242,6 +242,8 @@ func (s shop) paste(plan *query.IndexPlan) {
 	s.T.Logf("index-plan --cached took %v", time.Since(start))
 	require.NoError(s.T, os.WriteFile(filepath.Join(s.Dir, "logs", "index-plan-"+s.name+".txt"), []byte(printed), 0o600))
 
+	assert.NotContains(s.T, printed, "json_build_object", "Mooring does not weigh its own statements")
+
 	var all, forward []string
 	for _, step := range printedStep.FindAllStringSubmatch(printed, -1) {
 		all = append(all, step[2])
