@@ -29,6 +29,5 @@ CREATE TABLE IF NOT EXISTS mooring.heartbeat (
   ts timestamp(6) NOT NULL DEFAULT current_timestamp(6),
   seq bigint unsigned NOT NULL
 );
--- check: SELECT COUNT(DISTINCT PRIVILEGE_TYPE) = 3 FROM information_schema.TABLE_PRIVILEGES
---   WHERE TABLE_SCHEMA = 'mooring' AND TABLE_NAME = 'heartbeat' AND PRIVILEGE_TYPE IN ('SELECT', 'INSERT', 'UPDATE')
+-- check: EXPLAIN INSERT INTO mooring.heartbeat SELECT * FROM mooring.heartbeat WHERE FALSE ON DUPLICATE KEY UPDATE seq = 0
 GRANT SELECT, INSERT, UPDATE ON mooring.heartbeat TO mooring@'127.0.0.1', mooring@'::1';

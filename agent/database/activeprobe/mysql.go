@@ -451,6 +451,8 @@ func mysqlFailure(err error, loggedIn bool) error {
 		f.Reason, f.Locked = ReasonAuth, true
 	case 1044, 1130, 1142, 1143, 1227, 1370, 1401: // 1401 is for XA RECOVER without XA_RECOVER_ADMIN
 		f.Reason = ReasonDenied
+	case 1356: // the definer or the invoker of a view cannot read its tables
+		f.Reason = ReasonDenied
 	case 1146, 1049, 1054:
 		f.Reason = ReasonSchema
 	case 1043, 1235: // a bad handshake, or an unsupported feature

@@ -12,6 +12,10 @@ import (
 // exampleGrant matches a statement that stands for one on each database.
 var exampleGrant = regexp.MustCompile(`(?m)^(GRANT .* ON )shop(\.\* TO .*);$`)
 
+var functionGrant = regexp.MustCompile(`(?m)^GRANT EXECUTE ON FUNCTION .*;$`)
+
+const localAccount = "mooring@localhost"
+
 // grantOnEach takes a query of names, and the parts of a GRANT around the name. Only a procedure can loop.
 const grantOnEach = `CREATE DATABASE IF NOT EXISTS mooring;
 DROP PROCEDURE IF EXISTS mooring.grant_on_each;
@@ -45,10 +49,15 @@ func (s Script) forMySQL(parts []probes.Part) string {
 	})
 
 	text := "SET NAMES utf8mb4;\n\n" + script
-	if s.OverTCP && s.Engine != state.TiDB {
-		for _, host := range []string{"127.0.0.1", "::1"} {
-			text += strings.ReplaceAll(script, "mooring@localhost", "mooring@`"+host+"`")
-		}
+	if !s.OverTCP || s.Engine == state.TiDB {
+		return text
+	}
+
+	// Each copy of the script drops the functions, which revokes the earlier grants on them.
+	const ipv4, ipv6 = "mooring@`127.0.0.1`", "mooring@`::1`"
+	text += strings.ReplaceAll(script, localAccount, ipv4) + strings.ReplaceAll(script, localAccount, ipv6)
+	for _, grant := range functionGrant.FindAllString(script, -1) {
+		text += strings.ReplaceAll(grant, localAccount, localAccount+", "+ipv4) + "\n"
 	}
 	return text
 }

@@ -15,7 +15,8 @@ var (
 	records    = code("agent/statements/record", "agent/storage/recordstore", "agent/sql/sqltext")
 	plans      = code("agent/advisor/plans", "agent/advisor/planner", "agent/advisor/indexadvice", "agent/statements/sample",
 		"agent/sql/sqlshape", "agent/sql/indexplan", "agent/database/catalog", "deploy/probes/plans")
-	inspection = tests("agent/advisor/inspection").and(code("agent/advisor/rules", "agent/database/catalog", "deploy/probes"))
+	inspection = tests("agent/advisor/inspection", "agent/database/grants").
+			and(code("agent/advisor/rules", "agent/database/catalog", "deploy/probes", "cmd/mooringctl/login"))
 
 	limits    = code("agent/system/cgroup", "agent/resources/writer", "agent/resources/resize")
 	placement = code("agent/resources/placement", "agent/system/pages", "numa")

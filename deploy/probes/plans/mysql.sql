@@ -1,5 +1,6 @@
 -- Execution plans and index advice (spec.probe.plans) for MySQL and MariaDB. Run it on the primary, after ../mysql.sql.
--- By hand, replace shop with each database whose statements are to be planned.
+-- By hand, replace shop with each database whose statements are to be planned. Unless partial_revokes is on, write _ and %
+-- in its name as \_ and \%, because GRANT takes them as wildcards.
 --
 -- CAN THE ACCOUNT READ ROWS? Yes. EXPLAIN needs SELECT, and prints the values of rows that it finds by a unique key, so a
 -- stored procedure would not prevent that. Mooring passes no value on. The account cannot write.
@@ -19,8 +20,9 @@ EXECUTE raise_limit;
 -- To report the databases that lack the next grant:
 -- check: SELECT COUNT(*) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN ('SHOW DATABASES', 'REFERENCES', 'SELECT')
 GRANT SHOW DATABASES ON *.* TO mooring@localhost;
--- missing: SELECT SCHEMA_NAME, CONCAT('GRANT SELECT, SHOW VIEW ON `', REPLACE(SCHEMA_NAME, '`', '``'), '`.* TO mooring@localhost;')
---   FROM information_schema.SCHEMATA
+-- missing: SELECT SCHEMA_NAME, CONCAT('GRANT SELECT, SHOW VIEW ON `', REPLACE(REPLACE(REPLACE(REPLACE(SCHEMA_NAME, '`', '``'),
+--     mark, CONCAT(mark, mark)), '_', CONCAT(mark, '_')), '%', CONCAT(mark, '%')), '`.* TO mooring@localhost;')
+--   FROM information_schema.SCHEMATA, (SELECT LEFT(CHAR(92 USING ascii), 1 /*!80016 - @@partial_revokes */) mark) wildcards
 --   WHERE NOT EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'SELECT')
 --   AND NOT EXISTS (SELECT 1 FROM information_schema.SCHEMA_PRIVILEGES WHERE PRIVILEGE_TYPE = 'SELECT' AND SCHEMA_NAME LIKE TABLE_SCHEMA)
 --   LIMIT 1000
