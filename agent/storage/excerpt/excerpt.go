@@ -2,6 +2,7 @@
 package excerpt
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -33,7 +34,7 @@ func Timeline(
 		simplify(&points[i], r.GetStatements())
 	}
 
-	t := &agentpb.Timeline{Engine: h.Engine, Changes: changesOf(points)}
+	t := &agentpb.Timeline{Engine: h.Engine, Changes: changesOf(points, h.Texts)}
 	indexes := map[string]uint32{}
 	for _, s := range reduce(points, from, to, min(max(1, r.GetParts()), maxParts)) {
 		step := convert(&s)
@@ -82,7 +83,7 @@ func simplify(s *trend.Summary, statements bool) {
 }
 
 // changesOf keeps the first and the last changes of each kind, so that frequent DDL cannot displace a restart.
-func changesOf(points []trend.Summary) []*agentpb.RecordedChange {
+func changesOf(points []trend.Summary, texts map[string]string) []*agentpb.RecordedChange {
 	totals := map[state.ChangeKind]int{}
 	for i := range points {
 		for _, c := range points[i].Changes {
@@ -96,11 +97,19 @@ func changesOf(points []trend.Summary) []*agentpb.RecordedChange {
 		for _, c := range points[i].Changes {
 			seen[c.Kind]++
 			if seen[c.Kind] <= changesPerKind/2 || totals[c.Kind]-seen[c.Kind] < changesPerKind/2 {
-				all = append(all, &agentpb.RecordedChange{Time: timestamppb.New(c.Time), Kind: string(c.Kind), Detail: valid(c.Detail)})
+				all = append(all, &agentpb.RecordedChange{Time: timestamppb.New(c.Time), Kind: string(c.Kind), Detail: detailText(c, texts)})
 			}
 		}
 	}
 	return all
+}
+
+// detailText replaces the digest of a statement by its text.
+func detailText(c state.Change, texts map[string]string) string {
+	const maxBytes = 200
+
+	digest := strings.TrimPrefix(c.Detail, "digest ")
+	return valid(cmp.Or(sqltext.Shorten(texts[digest], maxBytes), c.Detail))
 }
 
 // reduce merges the steps into about the given number of parts.

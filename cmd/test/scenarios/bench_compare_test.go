@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/cmd/test/testbed"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -200,7 +201,7 @@ func scoreChanges(t *testing.T, results map[string]benchedResult) {
 		r := results[name]
 		t.Logf("%-20s %-7s in %v; clients: %s; %s", name, r.report.Verdict.Text(), r.took.Round(time.Millisecond), r.clients, r.report.Reason)
 		if r.report.Verdict != query.AsGood && r.culprit == "" || r.report.Verdict != query.Worse && r.culprit != "" {
-			t.Logf("%s: %+v", name, r.report.Checks)
+			t.Log("\n" + screen.Sections(screen.Comparison{Columns: 160, Zone: time.UTC}.Sections(r.report)...))
 		}
 
 		if r.clients.harmful() != (r.culprit != "") {

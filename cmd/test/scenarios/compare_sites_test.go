@@ -37,12 +37,12 @@ type siteLayout struct {
 	replica *string
 	// shards is the number of Redis primaries, if there are several.
 	shards int
-	// login adds a probe, with plans and inspection for PostgreSQL.
+	// login adds the probe "mooring" to PostgreSQL, with plans and inspection.
 	login bool
 }
 
 const (
-	postgresAccounts = `CREATE TABLE account AS SELECT g AS id, 0::bigint AS balance, repeat('x', 40) AS note FROM generate_series(1, 12000) g;
+	postgresAccounts = `CREATE TABLE account AS SELECT g AS id, 0::bigint AS balance, repeat('x', 40) AS note FROM generate_series(1, 40000) g;
 ALTER TABLE account ADD PRIMARY KEY (id);
 CREATE TABLE payment AS SELECT g AS id, g % 50 AS branch FROM generate_series(1, 15000) g;
 CREATE TABLE rate AS SELECT 1 AS id, 1 AS value;
@@ -65,7 +65,7 @@ func openSite(b *testbed.Bed, name string, l siteLayout) *changeSite {
 		policy += ", shardLabel: shard"
 	}
 	if l.login {
-		policy += ", " + strings.TrimSuffix(b.Probe("postgres"), "}") + ", plans: true, inspect: true}"
+		policy += ", " + strings.TrimSuffix(withPlans("mooring"), "}") + ", inspect: true}"
 	}
 	b.Policy(name, policy)
 
@@ -84,6 +84,11 @@ func (s *changeSite) startServers(l siteLayout) {
 	case "postgresql":
 		primary := s.Postgres(s.name+"-0", spec("primary", postgresArgs))
 		primary.Query(postgresAccounts)
+		if l.login {
+			inspection, err := os.ReadFile("../../../deploy/probes/inspection/postgresql.sql")
+			require.NoError(s.T, err)
+			primary.Query(grantScripts(s.Bed, "postgresql.sql") + string(inspection))
+		}
 		s.members = append(s.members, primary)
 		if l.replica != nil {
 			s.members = append(s.members, s.PostgresReplica(s.name+"-1", primary, spec("replica", postgresArgs+*l.replica)))

@@ -34,7 +34,7 @@ var changeBed = testbed.Options{
 func TestChangeWindow(t *testing.T) {
 	testbed.Run(t, changeBed, func(b *testbed.Bed) {
 		b.SetPodWeight(16)
-		b.Probe("postgres") // the cases must not create it at the same time
+		b.Probe("mooring")
 		b.Together(map[string]func(*testbed.Bed){
 			"rolling-restart": func(b *testbed.Bed) { passesTheGate(b, "ledger", (*changeSite).rollingRestart, "restart on ledger-1") },
 			"switchover":      func(b *testbed.Bed) { passesTheGate(b, "cards", (*changeSite).switchOver, "failover on cards-1") },
@@ -76,7 +76,7 @@ func passesTheGate(b *testbed.Bed, name string, change func(*changeSite), record
 	assert.Contains(b.T, out, recorded)
 	assert.Contains(b.T, out, "Interruption:")
 
-	out, passed = s.compare("-o", "junit")
+	out, passed = s.compare("--watch", "--timeout", "10m", "-o", "junit")
 	assert.True(b.T, passed, "the last recorded change:\n%s", out)
 	assert.Contains(b.T, out, `failures="0" errors="0"`)
 
@@ -109,7 +109,6 @@ func slowerPrimaryFailsTheGate(b *testbed.Bed) {
 		out, _ := s.compare("--change", "failover")
 		return strings.Contains(out, "failover on orders-1")
 	})
-	time.Sleep(time.Minute) // the new primary's plans follow its first statements
 
 	r := s.awaitWorse("failover")
 	primary := query.Group{Role: "primary"}
@@ -121,7 +120,7 @@ func parameterFailsTheGate(b *testbed.Bed) {
 	s := openWindow(b, "loans", siteLayout{engine: "postgresql", login: true}, 100*time.Second, func(*changeSite) {})
 	start := time.Now().Format(time.RFC3339)
 	s.sql(disableIndexScans)
-	s.awaitWorse(start)
+	time.Sleep(time.Minute)
 
 	b.Eventually("the report has the setting and the plans", func(c *assert.CollectT) {
 		time.Sleep(5 * time.Second)
@@ -129,4 +128,5 @@ func parameterFailsTheGate(b *testbed.Bed) {
 		assert.Contains(c, out, "enable_indexscan changed from on to off")
 		assert.Regexp(c, `plan before: .*Index Scan.*\n.*plan after: .*Seq Scan`, out)
 	})
+	s.awaitWorse(start)
 }

@@ -219,7 +219,8 @@ func (c *comparison) decide() {
 	mayReturn := c.After.Length() < maxPause && !slices.ContainsFunc(r.Checks, func(check query.Check) bool {
 		return check.Verdict == query.Worse && check.Name != checkCopies
 	})
-	r.Pending = !r.Complete && (r.Verdict == query.Unknown || r.Verdict == query.Worse && mayReturn)
+	early := c.after.all.timed < minMeasured && c.After.Length() < maxPause
+	r.Pending = !r.Complete && (r.Verdict == query.Unknown || r.Verdict == query.Worse && (mayReturn || early))
 }
 
 func (c *comparison) note(format string, args ...any) {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -20,8 +19,8 @@ func (c *comparison) addTransition() {
 		return interrupts(x) && !x.Time.Before(c.Before.To) && x.Time.Before(c.After.From)
 	})
 	if interrupted {
-		for _, g := range keysOf(c.before.groups) {
-			c.addInterruption(g, transition.group(g))
+		for _, shard := range keysOf(c.before.shards) {
+			c.addInterruption(shard, transition.shard(shard))
 		}
 	}
 
@@ -35,8 +34,9 @@ func (c *comparison) addTransition() {
 	c.report.Series = append(c.report.Series, c.after.front().series()...)
 }
 
-func (c *comparison) addInterruption(g query.Group, during *activity) {
-	before := c.before.group(g)
+// addInterruption counts the calls of all roles, because clients can stay on a demoted primary for a while.
+func (c *comparison) addInterruption(shard query.Group, during *activity) {
+	before := c.before.shard(shard)
 	if !before.isUsed() {
 		return
 	}
@@ -53,19 +53,21 @@ func (c *comparison) addInterruption(g query.Group, during *activity) {
 	}
 
 	rate := before.rate()
-	if c.after.group(g).isUsed() {
-		rate = min(rate, c.after.group(g).rate())
+	if c.after.shard(shard).isUsed() {
+		rate = min(rate, c.after.shard(shard).rate())
 	}
 
+	transition := query.Span{From: c.Before.To, To: c.After.From}
+	lost := span.Length().Seconds() - during.total.calls/rate
 	i := query.Interruption{
-		Group:             g,
-		Span:              query.Span{From: c.Before.To, To: c.After.From},
-		LostSeconds:       math.Round(max(0, span.Length().Seconds()-during.total.calls/rate)),
+		Group:             shard,
+		Span:              transition,
+		LostSeconds:       math.Round(min(max(0, lost), transition.Length().Seconds())),
 		Errors:            uint64(math.Round(max(0, excessOf(&before.total, &during.total).added()))),
 		FailedConnections: uint64(during.failures.errors),
 	}
 	harmed := i.LostSeconds > 0 || i.Errors+i.FailedConnections > 0
-	if harmed || g.Role == state.RolePrimary && g.Shard == "" {
+	if harmed || shard.Shard == "" {
 		c.report.Interruptions = append(c.report.Interruptions, i)
 	}
 }

@@ -54,10 +54,12 @@ func (d *comparedDatabase) addDetails(ctx context.Context, r *query.Comparison) 
 	wg.Wait()
 	r.Differences = append(r.Differences, slices.Concat(settings...)...)
 
-	lacksPlan := func(s query.StatementChange) bool { return s.Trend == query.TrendSlower && s.PlanAfter.Value == nil }
+	lacksPlan := func(s query.StatementChange) bool {
+		return s.Trend == query.TrendSlower && s.PlanAfter.Value == nil && agentpb.IsStatement(s.Digest)
+	}
 	hasCatalog := slices.ContainsFunc(d.servers, func(x *compared) bool { return state.Engine(x.After.GetEngine()).Catalog() != "" })
 	if hasCatalog && len(r.Statements) > 0 && lacksPlan(r.Statements[0]) {
-		r.Notes = append(r.Notes, "no plan is known: plans need spec.probe.plans in the policy, and settings need spec.probe.inspect")
+		r.Notes = append(r.Notes, "no plan is known for the slower statement: `kubectl mooring query-plan POD "+r.Statements[0].Digest+"` says why")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +28,8 @@ const (
 	maxWatchFailures = 6
 	maxGuards        = 8
 )
+
+var figures = regexp.MustCompile(`[0-9.]+`)
 
 // compareFlags are those of the command compare.
 type compareFlags struct {
@@ -175,9 +178,10 @@ func (f *compareFlags) await(ctx context.Context, r *request) (_ *query.Comparis
 			r.spec.Compare.Kind = comparison.AnyKind
 		}
 
+		// A line that differs only in its figures is not repeated.
 		line := fmt.Sprintf("waiting: %s so far: %s", latest.Verdict.Text(), screen.OneLine(latest.Reason))
-		if line != progress {
-			progress = line
+		if shape := figures.ReplaceAllString(line, ""); shape != progress {
+			progress = shape
 			fmt.Fprintln(r.ErrOut, line)
 		}
 
