@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -151,6 +152,7 @@ func TestBenchCompare(t *testing.T) {
 	options.Alone = true
 	testbed.Run(t, options, func(b *testbed.Bed) {
 		b.SetPodWeight(16)
+		b.SetHostWeight(16)
 
 		changes := maps.Clone(harmfulChanges)
 		maps.Copy(changes, harmlessChanges)
@@ -192,23 +194,63 @@ func TestBenchCompare(t *testing.T) {
 	})
 }
 
+// streamKind is the same for the streams of all sites that send the same statement to the same kind of server.
+func streamKind(engine, stream string) string {
+	name, _, _ := strings.Cut(stream, "-")
+	return strings.Replace(engine, "mariadb", "mysql", 1) + " " + name
+}
+
+// machineDrift returns the median slowdown of each kind of stream on all sites. A change affects only a few of them,
+// so that is the slowdown of the machine.
+func machineDrift(results map[string]benchedResult) map[string]float64 {
+	all := map[string][]float64{}
+	for _, r := range results {
+		for stream, slowdown := range r.clients.slowdowns {
+			kind := streamKind(r.engine, stream)
+			all[kind] = append(all[kind], slowdown)
+		}
+	}
+
+	drift := map[string]float64{}
+	for kind, slowdowns := range all {
+		const minSites = 5
+
+		slices.Sort(slowdowns)
+		drift[kind] = 1
+		if len(slowdowns) >= minSites {
+			drift[kind] = slowdowns[(len(slowdowns)-1)/2]
+		}
+	}
+	return drift
+}
+
 func scoreChanges(t *testing.T, results map[string]benchedResult) {
 	harmful := map[query.Verdict]int{}
 	harmless := map[query.Verdict]int{}
 	var blamed, harmfulTotal, unconfirmed int
 
+	drift := machineDrift(results)
+	t.Logf("the machine's drift: %v", drift)
+
 	for _, name := range slices.Sorted(maps.Keys(results)) {
 		r := results[name]
-		t.Logf("%-20s %-7s in %v; clients: %s; %s", name, r.report.Verdict.Text(), r.took.Round(time.Millisecond), r.clients, r.report.Reason)
+		var slowest float64
+		for stream, slowdown := range r.clients.slowdowns {
+			slowest = max(slowest, slowdown/drift[streamKind(r.engine, stream)])
+		}
+		harmed := slowest >= 1.5 || r.clients.errorShare >= 0.01 || r.clients.locked
+
+		t.Logf("%-20s %-7s in %v; clients: %.2fx, %.1f%% errors; %s",
+			name, r.report.Verdict.Text(), r.took.Round(time.Millisecond), slowest, 100*r.clients.errorShare, r.report.Reason)
 		if r.report.Verdict != query.AsGood && r.culprit == "" || r.report.Verdict != query.Worse && r.culprit != "" {
 			t.Log("\n" + screen.Sections(screen.Comparison{Columns: 160, Zone: time.UTC}.Sections(r.report)...))
 		}
 
-		if r.clients.harmful() != (r.culprit != "") {
+		if harmed != (r.culprit != "") {
 			t.Logf("%s: the clients' log contradicts the list, and counts", name)
 			unconfirmed++
 		}
-		if !r.clients.harmful() {
+		if !harmed {
 			harmless[r.report.Verdict]++
 			continue
 		}

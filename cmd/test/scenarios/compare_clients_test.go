@@ -123,7 +123,7 @@ func (c *clientPod) run(b *testbed.Bed, db *testbed.Database, engine string, s *
 type logged struct {
 	requests int
 	failures int
-	// typical is the lower quartile of the latency. A busy machine delays some requests of the client, and not most.
+	// typical is the first decile of the latency, because a busy machine delays many requests in the client.
 	typical time.Duration
 }
 
@@ -148,28 +148,23 @@ func (s *stream) between(from, to time.Time) logged {
 
 	if len(times) > 0 {
 		slices.Sort(times)
-		sum.typical = times[len(times)/4]
+		sum.typical = times[len(times)/10]
 	}
 	return sum
 }
 
 // clientsJudgment is what the logs of the streams say about a change.
 type clientsJudgment struct {
-	slowdown   float64
+	// slowdowns are by stream.
+	slowdowns  map[string]float64
 	errorShare float64
 	// locked is true if a stream has no answer anymore.
 	locked bool
 }
 
-func (j clientsJudgment) harmful() bool { return j.slowdown >= 1.5 || j.errorShare >= 0.01 || j.locked }
-
-func (j clientsJudgment) String() string {
-	return fmt.Sprintf("slowest %.2fx, %.1f%% errors, locked out: %t", j.slowdown, 100*j.errorShare, j.locked)
-}
-
 // judgeStreams compares the requests before a change with those since it has settled.
 func judgeStreams(streams map[string]*stream, change, settled time.Time) clientsJudgment {
-	var j clientsJudgment
+	j := clientsJudgment{slowdowns: map[string]float64{}}
 	var requests, failures int
 	for _, name := range slices.Sorted(maps.Keys(streams)) {
 		before := streams[name].between(time.Time{}, change)
@@ -178,8 +173,8 @@ func judgeStreams(streams map[string]*stream, change, settled time.Time) clients
 		failures += after.failures
 
 		j.locked = j.locked || after.requests > 0 && after.failures == after.requests
-		if before.typical > 0 {
-			j.slowdown = max(j.slowdown, after.typical.Seconds()/before.typical.Seconds())
+		if before.typical > 0 && after.typical > 0 {
+			j.slowdowns[name] = after.typical.Seconds() / before.typical.Seconds()
 		}
 	}
 

@@ -126,6 +126,8 @@ type Trend string
 // The trends, in the order of a report.
 const (
 	TrendSlower Trend = "slower"
+	// TrendFailing means that most of its calls now fail.
+	TrendFailing Trend = "failing"
 	// TrendUncertain is slower at times, or for a reason other than the change.
 	TrendUncertain Trend = "uncertain"
 	// TrendUsual is slower, as at the same time of earlier days.

@@ -82,7 +82,7 @@ func (c *comparison) checkClients() {
 
 	if len(unexplained) > newcomers {
 		c.report.Clients = append(c.report.Clients, unexplained...)
-		kept := c.after.front().rate() / max(minRate, c.before.front().rate())
+		kept := c.after.front().rate() / max(minRate, c.before.front().finalRate())
 		if kept < keptTraffic {
 			found.add(query.Unknown, "%s no longer connects, and %.0f%% of the calls are missing: it may have ended, or be unable to connect",
 				unexplained[0].Name(), 100*(1-kept))

@@ -204,6 +204,25 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 		"another statement takes the place of one": {onPrimary(func(l *timelines.Load) {
 			l.Statements[0] = timelines.Statement{Text: "call get_balance(?)", Rate: 50, CPU: 3 * millis}
 		}), "get_balance"},
+		"a statement that started lately is reworded": {database{primary: func(l *timelines.Load, since time.Duration) {
+			if since < -90*time.Second {
+				l.Statements = l.Statements[1:]
+			} else if since >= 0 {
+				l.Statements[0] = timelines.Statement{Text: "call get_balance(?)", Rate: 50, CPU: 3 * millis}
+			}
+		}}, "get_balance"},
+		"a statement that runs in bursts is reworded": {database{primary: func(l *timelines.Load, since time.Duration) {
+			if since >= 0 {
+				l.Statements[2] = timelines.Statement{Text: report + " and id > ?", Rate: 1, CPU: 100 * millis}
+			}
+			if since%(30*time.Second) != 0 {
+				l.Statements = l.Statements[:2]
+			}
+		}}, "and id"},
+		"a statement only fails, and that takes longer": {onPrimary(func(l *timelines.Load) {
+			l.Statements[0].ErrorShare = 1
+			l.Statements[0].CPU *= 2
+		}), "fail.*select balance"},
 		"a statement was too light to be listed": {database{primary: func(l *timelines.Load, since time.Duration) {
 			light := timelines.Statement{Text: "select ? from rates", Rate: 5, CPU: 0.1 * millis, Unlisted: true}
 			if since >= 0 {

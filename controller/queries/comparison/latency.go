@@ -15,7 +15,7 @@ import (
 const (
 	// soleRatio is the slowdown from which one statement decides the verdict, although its group stays within the margin.
 	soleRatio = 1.4
-	// A statement matters if it has minCallShare of its group's calls, or adds minAddedShare to their time.
+	// A statement matters if it has minCallShare of its shard's calls, or adds minAddedShare to their time.
 	minCallShare  = 0.005
 	minAddedShare = 0.05
 	// minCommonShare is the part of a shard's steady statements that must still run.
@@ -99,7 +99,7 @@ func (c *comparison) judgeGroup(g query.Group) []*judged {
 
 	for _, j := range all {
 		tolerated := j.ratio() < soleRatio && weighted < margin*usual
-		if tolerated || !j.matters(before, after) {
+		if tolerated || !j.matters(c.before.shard(g), c.after.shard(g)) {
 			j.verdict = query.AsGood
 		}
 	}
@@ -118,6 +118,7 @@ func (c *comparison) judgeGroup(g query.Group) []*judged {
 	return all
 }
 
+// matters looks at the whole shard, so that monitoring alone cannot decide on an idle replica.
 func (j *judged) matters(before, after *activity) bool {
 	isFrequent := func(a *activity, u *usage) bool {
 		return u.calls >= minCallShare*a.total.calls && a.rateOf(u) >= minRate
@@ -141,6 +142,8 @@ func (c *comparison) judge(m *match) *judged {
 	j.added = (j.seconds(m.after.cost) - j.seconds(m.before.cost)) * max(1, m.after.timed)
 
 	switch {
+	case 2*m.after.errors > m.after.calls && 2*m.before.errors < m.before.calls:
+		j.trend = query.TrendFailing // the time of a failure says nothing, and the errors have a check of their own
 	case j.isSlower() || j.erratic:
 		c.explainSlowdown(j)
 	case c.slowerThanUsual(j):
@@ -172,7 +175,7 @@ func (c *comparison) measureOf(m *match) measure {
 func (c *comparison) explainSlowdown(j *judged) {
 	before := c.before.group(j.group)
 	after := c.after.group(j.group)
-	busier := after.rate() >= margin*before.rate() && before.isUsed()
+	busier := after.rate() >= margin*before.finalRate() && before.isUsed()
 	onlyWaits := !shiftOf(j.before, j.after, cost.work).isSlower()
 
 	usual := c.onEarlierDays(func(day periodPair) (alike, known bool) {
@@ -318,10 +321,15 @@ func (c *comparison) checkCommonShare(found *findings, shard query.Group, all []
 	timeOf := func(u *usage) float64 { return (u.own() + roundTrip) * u.timed }
 
 	compared := map[string]bool{}
-	var newTime, goneTime float64
+	runs := map[string]bool{}
+	var newTime float64
 	for _, j := range all {
 		if shardOf(j.group) != shard {
 			continue
+		}
+
+		if j.trend != query.TrendGone {
+			runs[cmp.Or(j.former, j.digest)] = true
 		}
 
 		switch {
@@ -329,15 +337,19 @@ func (c *comparison) checkCommonShare(found *findings, shard query.Group, all []
 			compared[cmp.Or(j.former, j.digest)] = true
 		case j.trend == query.TrendNew:
 			newTime += timeOf(j.after)
-		case j.trend == query.TrendGone:
-			goneTime += timeOf(j.before)
 		}
 	}
 
-	var steadyTime, commonTime float64
+	var steadyTime, commonTime, goneTime float64
 	for g, before := range c.before.groups {
 		for digest, u := range before.statements {
-			if shardOf(g) != shard || !before.isSteady(u) {
+			if shardOf(g) != shard || !u.suffices() {
+				continue
+			}
+			if !runs[digest] && u.calls >= minCallShare*before.total.calls {
+				goneTime += timeOf(u)
+			}
+			if !before.isSteady(u) {
 				continue
 			}
 

@@ -84,15 +84,14 @@ func (p *period) elsewhere(g query.Group, digest string) *usage {
 	return &anywhere
 }
 
-// fadedIn returns the steady statements whose share of a group's calls has fallen by more than half.
+// fadedIn returns the statements that have lost more than half of their rate in a group.
 func (c *comparison) fadedIn(g query.Group) []string {
 	before := c.before.group(g)
 	after := c.after.group(g)
 
 	var faded []string
 	for digest, u := range before.statements {
-		share := after.statement(digest).calls / max(1, after.total.calls)
-		if agentpb.IsStatement(digest) && before.isSteady(u) && 2*share < u.calls/before.total.calls {
+		if agentpb.IsStatement(digest) && u.suffices() && 2*after.rateOf(after.statement(digest)) < before.rateOf(u) {
 			faded = append(faded, digest)
 		}
 	}
@@ -105,7 +104,6 @@ func (c *comparison) predecessorOf(m *match, faded []string, unmatched []*match)
 	before := c.before.group(m.group)
 	after := c.after.group(m.group)
 
-	// A statement whose share has fallen only because others have grown has lost no calls.
 	lostRate := func(digest string) float64 {
 		return before.rateOf(before.statement(digest)) - after.rateOf(after.statement(digest))
 	}
@@ -118,10 +116,6 @@ func (c *comparison) predecessorOf(m *match, faded []string, unmatched []*match)
 	var bestScore float64
 	var byRate []string
 	for _, digest := range faded {
-		if 2*lostRate(digest) < before.rateOf(before.statement(digest)) {
-			continue
-		}
-
 		score, related := explain.Similarity(c.before.statements[digest], c.after.statements[m.digest])
 		if hasRateOf(m, digest, similarRates) {
 			score += minSimilarity
@@ -130,7 +124,7 @@ func (c *comparison) predecessorOf(m *match, faded []string, unmatched []*match)
 			best = digest
 			bestScore = score
 		}
-		if hasRateOf(m, digest, equalRates) {
+		if hasRateOf(m, digest, equalRates) && before.isSteady(before.statement(digest)) {
 			byRate = append(byRate, digest)
 		}
 	}

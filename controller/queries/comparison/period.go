@@ -3,6 +3,7 @@ package comparison
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -246,9 +247,7 @@ func (a *activity) statement(digest string) *usage { return cmp.Or(a.statements[
 
 func (a *activity) seconds() float64 { return a.timed.Seconds() }
 
-func (a *activity) rateOf(u *usage) float64 { return u.calls / max(1, a.seconds()) }
-
-func (a *activity) rate() float64 { return a.rateOf(&a.total) }
+func (a *activity) rate() float64 { return a.total.calls / max(1, a.seconds()) }
 
 // minRate is the calls per second from which a member has clients. Monitoring alone sends fewer.
 const minRate = 0.2
@@ -257,9 +256,41 @@ func (a *activity) isUsed() bool { return a.rate() >= minRate && a.total.calls >
 
 func (a *activity) errorsKnown() bool { return a.blindCalls <= state.UnreadLimit*a.total.calls }
 
-// isSteady reports whether a statement runs all the time, unlike a job.
+// slicesSince counts the slices from a statement's first one to the end of the period.
+func (a *activity) slicesSince(u *usage) int {
+	first := int64(math.MaxInt64)
+	for slice := range u.slices {
+		first = min(first, slice)
+	}
+
+	count := 0
+	for slice := range a.total.slices {
+		if slice >= first {
+			count++
+		}
+	}
+	return count
+}
+
+// isSteady reports whether a statement has run all the time since it started, unlike a job that has ended.
 func (a *activity) isSteady(u *usage) bool {
-	return u.suffices() && 4*len(u.slices) >= 3*len(a.total.slices)
+	return u.suffices() && 4*len(u.slices) >= 3*a.slicesSince(u)
+}
+
+// rateOf is the calls per second of a statement since it started.
+func (a *activity) rateOf(u *usage) float64 {
+	share := float64(a.slicesSince(u)) / float64(max(1, len(a.total.slices)))
+	return u.calls / max(1, share*a.seconds())
+}
+
+// finalRate is the higher of the rates of the period and of its last third.
+func (a *activity) finalRate() float64 {
+	var last usage
+	all := slices.Sorted(maps.Keys(a.total.slices))
+	for _, slice := range all[len(all)*2/3:] {
+		last.add(slice, a.total.slices[slice])
+	}
+	return max(a.rate(), a.rateOf(&last))
 }
 
 // members returns their names, the busiest first.

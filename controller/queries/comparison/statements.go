@@ -54,7 +54,7 @@ func (c *comparison) summarize(all []*judged) []*statementSum {
 	for _, s := range sums {
 		s.Before = s.before.describe(c.before.group(s.Groups[0]).seconds(), c.before.all.errorsKnown())
 		s.After = s.after.describe(c.after.group(s.Groups[0]).seconds(), c.after.all.errorsKnown())
-		if s.before.timed > 0 && s.Trend != query.TrendSame && s.Trend != query.TrendGone {
+		if s.before.timed > 0 && !slices.Contains([]query.Trend{query.TrendSame, query.TrendGone, query.TrendFailing}, s.Trend) {
 			s.Cause = s.mainCause().String()
 		}
 	}
@@ -105,7 +105,8 @@ func (s *statementSum) mainCause() cause {
 // compareSums puts the statement that does more work before those that wait for it, and a shard's before a gateway's.
 func compareSums(a, b *statementSum) int {
 	trends := []query.Trend{
-		query.TrendSlower, query.TrendUncertain, query.TrendUsual, query.TrendFaster, query.TrendNew, query.TrendGone, query.TrendSame,
+		query.TrendSlower, query.TrendFailing, query.TrendUncertain, query.TrendUsual, query.TrendFaster,
+		query.TrendNew, query.TrendGone, query.TrendSame,
 	}
 	rank := func(s *statementSum) int {
 		switch {

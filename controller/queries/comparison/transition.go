@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -18,7 +19,7 @@ func (c *comparison) addTransition() {
 	interrupted := slices.ContainsFunc(c.changes, func(x query.Change) bool {
 		return interrupts(x) && !x.Time.Before(c.Before.To) && x.Time.Before(c.After.From)
 	})
-	if interrupted {
+	if interrupted && c.After.Length() >= trend.MaxGap {
 		for _, shard := range keysOf(c.before.shards) {
 			c.addInterruption(shard, transition.shard(shard))
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -45,6 +47,8 @@ type comparedDatabase struct {
 	// current has all servers of the namespace.
 	current   []inventory.Server
 	allowance kube.Allowance
+	// texts has each statement text once, because all members repeat them.
+	texts sync.Map
 }
 
 // compared is a server with its history.
@@ -136,7 +140,16 @@ func (d *comparedDatabase) read(ctx context.Context, x *compared, span query.Spa
 
 	engine := state.Engine(reply.GetTimeline().GetEngine())
 	x.Gateway = x.Gateway || engine.Gateway() || engine.Traits().Stateless
-	return reply.GetTimeline(), d.allowance.Take(proto.Size(reply))
+
+	size := proto.Size(reply)
+	for _, statement := range reply.GetTimeline().GetStatements() {
+		shared, known := d.texts.LoadOrStore(statement.GetText(), statement.GetText())
+		if known {
+			statement.Text = shared.(string)
+			size -= len(statement.GetText())
+		}
+	}
+	return reply.GetTimeline(), d.allowance.Take(size)
 }
 
 // readCourse returns the changes in a span. It selects the servers that had a part in it.
@@ -197,7 +210,8 @@ func (d *comparedDatabase) readPeriods(ctx context.Context, p comparison.Periods
 			return err
 		}
 
-		transition := query.Span{From: p.Before.To, To: p.After.From}
+		// An agent omits the step in which a period ends.
+		transition := query.Span{From: p.Before.To, To: p.After.From.Add(trend.Step * 3 / 2)}
 		x.Transition, err = d.read(ctx, x, transition, &agentpb.TimelineRequest{Parts: parts})
 		return err
 	})

@@ -159,7 +159,7 @@ func TestAMemberWithoutHistoryLeavesTheVerdictUnknown(t *testing.T) {
 }
 
 func TestALargeDatabaseCanBeCompared(t *testing.T) {
-	r, err := new(timelineAgents).comparer(32).Compare(t.Context(), "db", aroundTheChange("pg"))
+	r, err := new(timelineAgents).comparer(85).Compare(t.Context(), "db", aroundTheChange("pg"))
 	require.NoError(t, err)
 	assert.Equal(t, query.AsGood, r.Verdict, r.Reason)
 }

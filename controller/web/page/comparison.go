@@ -105,17 +105,17 @@ func (p comparisonReport) checks() g.Node {
 func (p comparisonReport) whatChanged() g.Node {
 	var items g.Group
 	for _, c := range p.report.Changes {
-		items = append(items, h.Li(h.Small(text(joined(p.clock(c.Time), changeName(c.Kind), c.Member))), h.Div(text(c.Detail))))
+		items = append(items, h.Li(h.Small(text(joined(p.clock(c.Time), changeName(c.Kind), c.Member))), text(c.Detail)))
 	}
 	for _, d := range p.report.Differences {
-		items = append(items, h.Li(h.Small(text(d.Name+" of the "+d.Group.String())), h.Div(text(d.Before+" → "+d.After))))
+		items = append(items, h.Li(h.Small(text(d.Name+" of the "+d.Group.String())), text(d.Before+" → "+d.After)))
 	}
 	for _, i := range p.report.Interruptions {
 		title := fmt.Sprintf("Interruption of the %s, %s to %s", i.Group, p.clock(i.From), p.clock(i.To))
-		items = append(items, h.Li(h.Small(text(title)), h.Div(text(capitalized(i.Text())))))
+		items = append(items, h.Li(h.Small(text(title)), text(i.Text())))
 	}
 
-	return h.Aside(h.Class("card"), h.H2(g.Text("What changed")),
+	return card("What changed",
 		h.Ul(h.Class("changed"), items),
 		g.If(len(items) == 0, note("Nothing that Mooring has recorded.")))
 }
@@ -214,7 +214,12 @@ func errorSharesCell(before, after query.Cost) cell {
 }
 
 func (p comparisonReport) statementChanges() g.Node {
-	levels := map[query.Trend]string{query.TrendSlower: "critical", query.TrendUncertain: "unknown", query.TrendFaster: "ok"}
+	levels := map[query.Trend]string{
+		query.TrendSlower:    "critical",
+		query.TrendFailing:   "critical",
+		query.TrendUncertain: "unknown",
+		query.TrendFaster:    "ok",
+	}
 
 	t := dataTable{columns: []string{"Statement", "Trend", "On", "Before", "After", "Ratio", "Calls/s", "Errors"}}
 	for _, s := range p.report.Statements {
