@@ -208,6 +208,9 @@ func cpuWaitsOf(s *trend.Summary) cpuWaits {
 
 	// A server that is woken late finds its request queued, also if it is far from busy.
 	w := cpuWaits{queued: max(v.QueuedForCPU(), share(v.RunDelay-split.RunQueue, split.Queued))}
+	if split.RunQueue > split.Total()-split.RunQueue-split.Queued {
+		w.queued = 1 // the statements ahead have spent most of their time waiting for a CPU
+	}
 	if v.Estimated() {
 		estimated := v.Waits().RunQueue - split.WithQueuedForCPU(v.QueuedForCPU()).RunQueue
 		w.unattributed = share(estimated, split.Unattributed)

@@ -69,6 +69,17 @@ func TestAShortHistoryKeepsItsResolution(t *testing.T) {
 	assert.Equal(t, "select ?", got.GetStatements()[0].GetText())
 }
 
+func TestRequestsQueueForACPUIfThoseAheadMostlyWaitForOne(t *testing.T) {
+	points := steps(1)
+	split := state.TimeSplit{CPU: time.Second, RunQueue: 2 * time.Second, Queued: 3 * time.Second}
+	points[0].Total = trend.Counts{Calls: 100, Busy: split.Total(), Time: split}
+	points[0].LoadSplit = split
+
+	total := timelineOf(points, start, &agentpb.TimelineRequest{Parts: 1}).GetSteps()[0].GetDetail().GetTotal()
+	assert.Zero(t, total.GetQueued())
+	assert.InDelta(t, 5, total.GetContended(), 1e-6)
+}
+
 func TestOnlyThrottlingMakesTheWaitForACPUTheServersOwn(t *testing.T) {
 	points := steps(2)
 	points[1].Waits[trend.Throttled] = trend.Meter{Known: true, Total: time.Second}

@@ -152,7 +152,6 @@ func TestBenchCompare(t *testing.T) {
 	options.Alone = true
 	testbed.Run(t, options, func(b *testbed.Bed) {
 		b.SetPodWeight(16)
-		b.SetHostWeight(16)
 
 		changes := maps.Clone(harmfulChanges)
 		maps.Copy(changes, harmlessChanges)

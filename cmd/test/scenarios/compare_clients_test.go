@@ -123,7 +123,7 @@ func (c *clientPod) run(b *testbed.Bed, db *testbed.Database, engine string, s *
 type logged struct {
 	requests int
 	failures int
-	// typical is the first decile of the latency, because a busy machine delays many requests in the client.
+	// typical is the second percentile of the latency, because a busy machine delays most requests in the client.
 	typical time.Duration
 }
 
@@ -148,7 +148,7 @@ func (s *stream) between(from, to time.Time) logged {
 
 	if len(times) > 0 {
 		slices.Sort(times)
-		sum.typical = times[len(times)/10]
+		sum.typical = times[len(times)/50]
 	}
 	return sum
 }

@@ -135,7 +135,9 @@ const (
 	TrendFaster Trend = "faster"
 	TrendNew    Trend = "new"
 	TrendGone   Trend = "gone"
-	TrendSame   Trend = "same"
+	// TrendVarying has another mean, but only because of a few intervals.
+	TrendVarying Trend = "varying"
+	TrendSame    Trend = "same"
 )
 
 // StatementChange is one statement on all groups of a role in which it has the same trend.

@@ -242,6 +242,14 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 				l.Statements[0].CPU *= 2
 			}
 		}}, "select balance"},
+		"several stalls in a short history do not hide it": {database{primary: func(l *timelines.Load, since time.Duration) {
+			l.Down = since < -80*time.Second
+			if since < 0 && since%(30*time.Second) == 0 {
+				l.Statements[0].CPU *= 20
+			} else if since >= 0 {
+				l.Statements[0].CPU *= 3
+			}
+		}}, "select balance"},
 		"the new primary is slower": {switchover(func(l *timelines.Load) { l.Statements[0].CPU *= 11 }), "select balance.*on the primary"},
 		"the new primary's node is crowded": {
 			switchover(func(l *timelines.Load) { l.Statements[0].Contended = 5 * millis }), "CPUs on the new node n1",
@@ -367,7 +375,7 @@ func TestWithoutEvidenceTheVerdictIsUnknown(t *testing.T) {
 		"more traffic reaches the limit": {onPrimary(func(l *timelines.Load) {
 			scaleRates(l, 3)
 			l.Statements[0].Throttled = 5 * millis
-		}), "only waits longer, under 3.* times the traffic"},
+		}), "mostly waits longer, under 3.* times the traffic"},
 		"most statements are others": {onPrimary(func(l *timelines.Load) {
 			l.Statements = append(l.Statements[:1], timelines.Statement{Text: "select * from ledger", Rate: 200, CPU: millis})
 		}), "of the usual statement time"},

@@ -151,6 +151,8 @@ func (c *comparison) judge(m *match) *judged {
 		j.mean = max(j.mean, largeRatio)
 	case j.isFaster():
 		j.trend = query.TrendFaster
+	case max(j.mean, 1/j.mean) >= largeRatio:
+		j.trend = query.TrendVarying
 	}
 	return j
 }
@@ -176,7 +178,8 @@ func (c *comparison) explainSlowdown(j *judged) {
 	before := c.before.group(j.group)
 	after := c.after.group(j.group)
 	busier := after.rate() >= margin*before.finalRate() && before.isUsed()
-	onlyWaits := !shiftOf(j.before, j.after, cost.work).isSlower()
+	addedWork := (j.after.work() - j.before.work()) * max(1, j.after.timed)
+	onlyWaits := 2*addedWork < j.added
 
 	usual := c.onEarlierDays(func(day periodPair) (alike, known bool) {
 		was, became, known := j.on(day)
@@ -201,7 +204,7 @@ func (c *comparison) explainSlowdown(j *judged) {
 	case j.pooled || !agentpb.IsStatement(j.digest) && busier:
 		j.setDoubt("their mix may have changed")
 	case busier && onlyWaits && !hasLessCPU(before, after):
-		j.setDoubt("it only waits longer, under " + times(after.rate()/before.rate()) + " the traffic")
+		j.setDoubt("it mostly waits longer, under " + times(after.rate()/before.rate()) + " the traffic")
 	default:
 		j.trend = query.TrendSlower
 		j.verdict = query.Worse

@@ -16,6 +16,8 @@ const (
 	largeRatio = 1.5
 	// rankScore is the z-score of the rank test: 99%, one-sided.
 	rankScore = 2.33
+	// minSteadySlices that are all slow are no chance.
+	minSteadySlices = 5
 	// stallSeconds is the added time from which one slow slice cannot be ignored.
 	stallSeconds = 5
 )
@@ -57,6 +59,11 @@ func shiftOf(before, after *usage, seconds measure) shift {
 		median: slowdown(median(earlier), median(later)),
 		higher: ranksHigher(earlier, later),
 		lower:  ranksHigher(later, earlier),
+	}
+
+	// A few slow slices before take the power from the rank test.
+	if s.median >= largeRatio && len(later) >= minSteadySlices && slowdown(median(earlier), slices.Min(later)) >= largeRatio {
+		s.higher = true
 	}
 
 	warm := withoutWarmUp(series, func(c cost) bool { return slowdown(usual, seconds(c)) >= margin })

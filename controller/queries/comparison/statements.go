@@ -54,7 +54,7 @@ func (c *comparison) summarize(all []*judged) []*statementSum {
 	for _, s := range sums {
 		s.Before = s.before.describe(c.before.group(s.Groups[0]).seconds(), c.before.all.errorsKnown())
 		s.After = s.after.describe(c.after.group(s.Groups[0]).seconds(), c.after.all.errorsKnown())
-		if s.before.timed > 0 && !slices.Contains([]query.Trend{query.TrendSame, query.TrendGone, query.TrendFailing}, s.Trend) {
+		if slices.Contains([]query.Trend{query.TrendSlower, query.TrendUncertain, query.TrendUsual, query.TrendFaster}, s.Trend) {
 			s.Cause = s.mainCause().String()
 		}
 	}
@@ -106,7 +106,7 @@ func (s *statementSum) mainCause() cause {
 func compareSums(a, b *statementSum) int {
 	trends := []query.Trend{
 		query.TrendSlower, query.TrendFailing, query.TrendUncertain, query.TrendUsual, query.TrendFaster,
-		query.TrendNew, query.TrendGone, query.TrendSame,
+		query.TrendNew, query.TrendGone, query.TrendVarying, query.TrendSame,
 	}
 	rank := func(s *statementSum) int {
 		switch {
