@@ -504,6 +504,12 @@ bench-verdicts: need-root ## whether any fault leaves the verdict healthy while 
 	ln -sfn mooringctl bin/blind/kubectl-mooring
 	MOORING_TEST_BIN=$(CURDIR)/bin/blind $(SCENARIO_TEST) -v -run '^TestVerdictsUnderFaults$$'
 
+bench-compare: testbed ## compare on the load traces in TRACES=DIR, on 16 shards, and on 40 real changes; needs micromamba
+	@$(SETUP) engines
+	$(if $(TRACES),go run ./cmd/test/bench/compare -traces '$(abspath $(TRACES))')
+	go test -tags $(TAGS) -run '^$$' -bench 'SixteenShards|ComparisonReads' ./controller/queries/diagnosis ./agent/storage/history
+	$(SCENARIO_TEST) -v -run '^TestBenchCompare$$'
+
 bench-bursts: testbed ## whether autoscaling settles under loads with random bursts
 	$(SCENARIO_TEST) -v -run '^TestSteadyBurstsSettle$$'
 
