@@ -53,7 +53,7 @@ func BenchmarkComparisonReads(b *testing.B) {
 		require.NotEmpty(b, Coarsen(p.Points, width))
 	}
 
-	for b.Loop() {
+	readAll := func() {
 		read(0, 2*time.Hour, 2*time.Hour)
 		read(time.Hour, time.Minute, trend.Step)
 		for days := range time.Duration(4) {
@@ -61,4 +61,10 @@ func BenchmarkComparisonReads(b *testing.B) {
 			read(days*day+time.Hour, time.Hour, 2*time.Minute)
 		}
 	}
+
+	var used time.Duration
+	for b.Loop() {
+		used += cpuTime(readAll)
+	}
+	b.ReportMetric(used.Seconds()/float64(b.N), "CPU-s/op")
 }

@@ -56,7 +56,7 @@ func NewCompareCommand(c *plugin.Client) *cobra.Command {
 			"only one. The command requires the ClusterRole mooring-diagnose there.",
 		Example: "  " + c.Name + " compare orders --change 02:00 --watch\n" +
 			"  " + c.Name + " compare orders --change failover -o html --out ticket.html\n" +
-			"  " + c.Name + " compare orders --before '2027-01-04 09:00/10:00' --after 09:00/10:00 --guard max-p99=120%",
+			"  " + c.Name + " compare orders --before 01:00/02:00 --after 03:00/04:00 --guard max-p99=120%",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.apply(r, args); err != nil {
