@@ -8,11 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/agent/system/safefile"
 )
 
@@ -132,55 +132,10 @@ func (h hierarchy) exists(path string) bool {
 // agent's PID namespace. For the root cgroup, descendants are excluded because they cover the whole
 // node.
 func (h hierarchy) members(controller, path string) ([]int, error) {
-	var pids []int
-	todo := []string{h.dir(controller, path)}
-	for seen := 0; len(todo) > 0; seen++ {
-		if seen == maxSubgroups {
-			return nil, fmt.Errorf("it has more than %d descendant cgroups", maxSubgroups)
-		}
-		dir := todo[len(todo)-1]
-		todo = todo[:len(todo)-1]
-		found, below, err := readGroup(dir)
-		if err != nil && (seen == 0 || !vanished(err)) {
-			return nil, err
-		}
-		pids = append(pids, found...)
-		if path != "/" {
-			todo = append(todo, below...)
-		}
+	if path == "/" {
+		return cgroup.ProcsIn(h.dir(controller, path))
 	}
-	slices.Sort(pids)
-	return slices.Compact(pids), nil
-}
-
-// readGroup returns the processes in one cgroup and the directories below it.
-func readGroup(dir string) (pids []int, below []string, err error) {
-	data, err := safefile.ReadKernelFile(dir + "/cgroup.procs")
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, field := range strings.Fields(string(data)) {
-		pid, err := strconv.Atoi(field)
-		if err != nil {
-			return nil, nil, fmt.Errorf("invalid process ID %q in %q", field, dir)
-		}
-		pids = append(pids, pid)
-	}
-	// Each subdirectory adds a link (kernfs_refresh_inode in fs/kernfs/inode.c). That saves listing the control files.
-	var st syscall.Stat_t
-	if syscall.Stat(dir, &st) == nil && st.Nlink == 2 {
-		return pids, nil, nil
-	}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, e := range entries {
-		if e.IsDir() {
-			below = append(below, dir+"/"+e.Name())
-		}
-	}
-	return pids, below, nil
+	return cgroup.ProcsBelow(h.dir(controller, path), maxSubgroups)
 }
 
 // resolve converts a membership to a state.Cgroup. It does not set Shared. Paths includes every cgroup

@@ -102,3 +102,32 @@ func TestADumpGoesOnAsLongAsItsStatement(t *testing.T) {
 	require.False(t, open(time.Minute, 0), "it began later")
 	require.False(t, open(3*time.Hour, 0), "it began before")
 }
+
+func TestTheMonitorSeesABackupInANewContainerWithinItsPeriod(t *testing.T) {
+	f := newFixture(t)
+	in := f.AddInstance(t, "/db/orders", "orders")
+	in.Engine = state.MySQL
+	in.PodUID = "11111111-2222-3333-4444-555555555555"
+	in.Declared = &state.Declared{}
+	fakenode.Write(t, f.Root+"/cgroup/db/cgroup.procs", "")
+
+	snap := &state.Snapshot{
+		Time:      time.Now(),
+		Instances: []state.InstanceStatus{{Instance: *in}},
+	}
+	monitor := f.agent(t).backupMonitor
+	running := func() bool {
+		snap.Time = snap.Time.Add(backupPeriod)
+		monitor.findBackups(t.Context(), snap)
+		monitor.ReportBackups(snap)
+		return snap.Instances[0].BackupRunning
+	}
+	require.False(t, running())
+
+	fakenode.Write(t, f.Root+"/proc/4250/stat", "4250 (xtrabackup) S 1")
+	fakenode.Write(t, f.Root+"/cgroup/db/sidecar/cgroup.procs", "4250\n")
+	require.True(t, running())
+
+	require.NoError(t, os.RemoveAll(f.Root+"/cgroup/db/sidecar"))
+	require.False(t, running())
+}

@@ -4,12 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"path"
 	"path/filepath"
 	"slices"
-
-	"github.com/containerd/cgroups/v3/cgroup1"
-	"github.com/containerd/cgroups/v3/cgroup2"
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 )
@@ -61,78 +59,11 @@ func (g *Group) check() error {
 }
 
 func (g *Group) procs(controller string) ([]int, error) {
-	var pids []int
-	if g.fs.version == 2 {
-		m, err := g.manager2()
-		if err != nil {
-			return nil, err
-		}
-		procs, err := m.Procs(true)
-		if err != nil {
-			return nil, fmt.Errorf("read cgroup.procs: %w", gone(err))
-		}
-		for _, p := range procs {
-			pids = append(pids, int(p))
-		}
-	} else {
-		m, err := g.manager1(controller)
-		if err != nil {
-			return nil, err
-		}
-		procs, err := m.Processes(cgroup1.Name(controller), true)
-		if err != nil {
-			return nil, fmt.Errorf("read cgroup.procs for %s: %w", controller, gone(err))
-		}
-		for _, p := range procs {
-			pids = append(pids, p.Pid)
-		}
-	}
-	slices.Sort(pids)
-	return slices.Compact(pids), nil
-}
-
-// manager2 returns a containerd cgroup v2 manager. It reads no files.
-func (g *Group) manager2() (*cgroup2.Manager, error) {
-	m, err := cgroup2.Load(g.main().path, cgroup2.WithMountpoint(g.fs.tree))
+	pids, err := ProcsBelow(g.locations[controller].dir, math.MaxInt)
 	if err != nil {
-		return nil, fmt.Errorf("load cgroup %q: %w", g.main().path, err)
+		return nil, fmt.Errorf("list the processes of cgroup %q: %w", g.Path(), gone(err))
 	}
-	return m, nil
-}
-
-// manager1 returns a containerd cgroup v1 manager for the given controllers.
-func (g *Group) manager1(controllers ...string) (cgroup1.Cgroup, error) {
-	hierarchy := func() ([]cgroup1.Subsystem, error) {
-		var s []cgroup1.Subsystem
-		for _, c := range controllers {
-			switch c {
-			case "blkio":
-				s = append(s, cgroup1.NewBlkio(g.fs.root))
-			case "cpu":
-				s = append(s, cgroup1.NewCpu(g.fs.root))
-			case "cpuacct":
-				s = append(s, cgroup1.NewCpuacct(g.fs.root))
-			case "cpuset":
-				s = append(s, cgroup1.NewCpuset(g.fs.root))
-			case "freezer":
-				s = append(s, cgroup1.NewFreezer(g.fs.root))
-			case "memory":
-				s = append(s, cgroup1.NewMemory(g.fs.root, cgroup1.IgnoreModules("memsw", "kmem", "kmem.tcp")))
-			case "pids":
-				s = append(s, cgroup1.NewPids(g.fs.root))
-			}
-		}
-		return s, nil
-	}
-	where := func(name cgroup1.Name) (string, error) { return g.locations[string(name)].path, nil }
-	m, err := cgroup1.Load(where, cgroup1.WithHierarchy(hierarchy))
-	if errors.Is(err, cgroup1.ErrCgroupDeleted) {
-		return nil, ErrGone
-	}
-	if err != nil {
-		return nil, fmt.Errorf("load cgroup %q: %w", g.main().path, err)
-	}
-	return m, nil
+	return pids, nil
 }
 
 // changeable returns a controller's directory if it is safe to change: it is not the root cgroup and
