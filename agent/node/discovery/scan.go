@@ -89,7 +89,7 @@ type view struct {
 func newScanner(o Options) *scanner {
 	s := &scanner{
 		opts: o.withDefaults(), byExecutable: make(map[string]state.Engine), known: make(map[int]socketCache),
-		budget: firstBudget, laterBudget: laterBudget, sweep: sweep{limit: firstSweep, later: laterSweep},
+		budget: firstBudget, laterBudget: laterBudget, sweep: sweep{limit: firstSweep, later: laterSweep, misses: map[uint64]int{}},
 		table: map[int]*knownProcess{}, listening: map[uint64]*listeners{}, exclusive: map[serverGroup]bool{},
 	}
 	s.proc = procFS{root: s.opts.ProcRoot}

@@ -6,6 +6,9 @@ const (
 	firstSweep = 1 << 16
 	// laterSweep limits the descriptors read by each later scan.
 	laterSweep = 1 << 12
+	// maxMisses ends the search for a socket without an owner, such as one of the kernel's NFS services, until the next
+	// full scan. One miss is not enough, because the owner can have started during the scan.
+	maxMisses = 2
 )
 
 // sweep is the incremental search for the owners of listening sockets that belong to no known server. It
@@ -18,11 +21,17 @@ type sweep struct {
 	owners map[uint64]int
 	// next is the PID at which the next scan resumes.
 	next int
+	// misses counts the searches of all processes since the last full scan that have not found a socket, by inode.
+	misses map[uint64]int
 }
 
 // unknownListeners counts the processes, except the agent, that have a listening TCP socket that belongs
 // to no known server. Processes that share a socket, such as forked workers, count once.
 func (v *view) unknownListeners() int {
+	if v.full {
+		clear(v.sweep.misses)
+	}
+
 	netns := v.networkNamespaces()
 	pending := v.unownedSockets()
 	v.findOwners(pending, netns, v.sweep.limit)
@@ -71,7 +80,7 @@ func (v *view) unownedSockets() map[uint64]uint64 {
 		for _, inode := range l.inodes {
 			pid, ok := v.sweep.owners[inode]
 			switch {
-			case ours[inode]:
+			case ours[inode], v.sweep.misses[inode] >= maxMisses:
 			case ok && v.table[pid] != nil && v.table[pid].executable != "":
 				owners[inode] = pid
 			default:
@@ -121,4 +130,8 @@ func (v *view) findOwners(pending map[uint64]uint64, netns map[int]uint64, limit
 		}
 	}
 	v.sweep.next = 0
+
+	for inode := range pending {
+		v.sweep.misses[inode]++
+	}
 }

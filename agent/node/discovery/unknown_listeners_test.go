@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -52,4 +53,43 @@ func TestTheSearchForOwnersIsBoundedAndGoesOn(t *testing.T) {
 		counts = append(counts, r.UnknownListeners)
 	}
 	require.Equal(t, []int{0, 0, 1}, counts)
+}
+
+func TestASocketWithoutAnOwnerIsSearchedOnlyInFullScans(t *testing.T) {
+	const first = 5_000_000 // no real process has such a PID, so these count as having run
+	n := newFakeNode(t, "v2").add(
+		fakeProcess{pid: first, parent: 1, tcp: map[uint64]uint16{8: 2049}}, // a kernel thread
+		fakeProcess{pid: first + 1, parent: 1, group: "/a", exe: "/usr/bin/idle"},
+	)
+	s := NewStandalone(n.options())
+	s.scanner.incremental = true
+	scan := func(sinceFull time.Duration) int {
+		s.scanner.lastFull = time.Now().Add(-sinceFull)
+		r, err := s.Instances(t.Context())
+		require.NoError(t, err)
+		return r.UnknownListeners
+	}
+	for range maxMisses {
+		require.Zero(t, scan(0))
+	}
+
+	n.link("proc/5000001/fd/9", "socket:[8]")
+	require.Zero(t, scan(0), "no descriptor is read")
+	require.Equal(t, 1, scan(fullScanInterval))
+}
+
+func TestTheNextScanCountsANewListenerBesideOneWithoutAnOwner(t *testing.T) {
+	const first = 5_000_000
+	n := newFakeNode(t, "v2").add(fakeProcess{pid: first, parent: 1, tcp: map[uint64]uint16{8: 2049}})
+	s := NewStandalone(n.options())
+	s.scanner.incremental = true
+	r, err := s.Instances(t.Context())
+	require.NoError(t, err)
+	require.Zero(t, r.UnknownListeners)
+
+	n.add(fakeProcess{pid: first + 1, parent: 1, group: "/a", exe: "/usr/bin/java", tcp: map[uint64]uint16{10: 80}})
+	n.build()
+	r, err = s.Instances(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, 1, r.UnknownListeners)
 }
