@@ -39,6 +39,8 @@ type node struct {
 	clients map[relation]verdict
 	// tcp has the connections that were read for this snapshot, by network namespace.
 	tcp map[string][]connection
+	// linkRate is nil until it is read for this snapshot.
+	linkRate *float64
 }
 
 func (n *node) refresh(snap *state.Snapshot) {
@@ -50,6 +52,7 @@ func (n *node) refresh(snap *state.Snapshot) {
 		}
 	}
 	n.tcp = map[string][]connection{}
+	n.linkRate = nil
 	maps.DeleteFunc(n.clients, func(_ relation, v verdict) bool { return snap.Time.After(v.expires) })
 	known := n.cgroups
 	n.cgroups = make(map[string]string, len(n.pods))
@@ -150,8 +153,15 @@ func (n *node) usesDevice(in *state.InstanceStatus, device string) bool {
 	return false
 }
 
-// LinkRate implements neighbor.Node.
-func (n *node) LinkRate() (slowest float64) {
+// LinkRate implements neighbor.Node. A full link slows all databases, and each pod adds an interface to the search.
+func (n *node) LinkRate() float64 {
+	if n.linkRate == nil {
+		n.linkRate = new(n.readLinkRate())
+	}
+	return *n.linkRate
+}
+
+func (n *node) readLinkRate() (slowest float64) {
 	physical, _ := filepath.Glob(filepath.Join(n.host.SysRoot(), "class/net/*/device")) // the pattern is valid
 	for _, device := range physical {
 		if rate := number(readFile(filepath.Dir(device), "speed")) * 1e6 / 8; rate > 0 && (slowest == 0 || rate < slowest) {

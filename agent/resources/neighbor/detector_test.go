@@ -322,6 +322,18 @@ func TestQuieterClientIsNoNetworkNeighbor(t *testing.T) {
 	require.Empty(t, s.reported())
 }
 
+func TestTheLinkIsReadOnlyIfANeighborSends(t *testing.T) {
+	s := simulate(state.SharedNetwork, 1, func(s *simulation) { s.demand = map[string]float64{"db": 100} })
+	s.service = 100 * time.Millisecond
+	s.run(10)
+	require.GreaterOrEqual(t, s.victims[Key{"db", state.SharedNetwork}].slowTrips, 2)
+	require.Zero(t, s.linkReads)
+
+	s.demand["a"] = 1000
+	s.run(10)
+	require.Equal(t, []string{"batch/a"}, s.reported())
+}
+
 func TestFullLinkThatSlowsItsClientIsSuspected(t *testing.T) {
 	s := simulate(state.SharedNetwork, 1, func(s *simulation) { s.service, s.overload = 13*time.Millisecond, 52*time.Millisecond })
 	s.calls = 15

@@ -28,7 +28,7 @@ func (d *Detector) judgeNetwork(v *victim) {
 		sent[uid] = usage[Meter{}]
 	}
 	uids, sum := d.major(v, sent)
-	if sum < max(minSent, minLinkShare*d.node.LinkRate()) || atOwnLimit(p, v.Resource, rates[v.Pod]) {
+	if sum < minSent || sum < minLinkShare*d.node.LinkRate() || atOwnLimit(p, v.Resource, rates[v.Pod]) {
 		return
 	}
 	for _, uid := range uids {

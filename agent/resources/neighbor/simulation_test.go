@@ -52,6 +52,8 @@ type simulation struct {
 	waiting  bool
 	sampling bool
 	reads    int
+
+	linkReads int
 }
 
 func simulate(r state.SharedResource, seed uint64, setUp ...func(*simulation)) *simulation {
@@ -136,7 +138,11 @@ func (s *simulation) Stack(device string) []string {
 func (s *simulation) Disks() map[string]DiskCounters       { return map[string]DiskCounters{"8:0": s.disk} }
 func (s *simulation) SharesFileSystem(string, string) bool { return s.sharedWrites }
 func (s *simulation) IsClient(uid, _ string) bool          { return uid == s.client }
-func (s *simulation) LinkRate() float64                    { return 1000 << 20 }
+
+func (s *simulation) LinkRate() float64 {
+	s.linkReads++
+	return 1000 << 20
+}
 
 func (s *simulation) run(seconds int) {
 	for range seconds {
