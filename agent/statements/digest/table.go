@@ -382,15 +382,29 @@ func (t *Table) Numbers(id string, wanted func(text string) bool) map[uint32]boo
 func (t *Table) Latest(id string, wanted func(text string) bool) (text string, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if in := t.instances[id]; in != nil {
-		t.countKernelError(t.read(in, t.now())) // its last tick can be a step ago
-		for _, e := range in.byNumber {
-			if e.text != "" && e.active.After(at) && wanted(e.text) {
-				text, at = e.text, e.active
-			}
+
+	in := t.instances[id]
+	if in == nil || !in.hasText(wanted) {
+		return "", time.Time{}
+	}
+
+	t.countKernelError(t.read(in, t.now())) // its last tick can be a step ago
+	for _, e := range in.byNumber {
+		if e.text != "" && e.active.After(at) && wanted(e.text) {
+			text, at = e.text, e.active
 		}
 	}
 	return text, at
+}
+
+// hasText includes the texts that are not published yet, because the next reading can prove that they are valid.
+func (in *instance) hasText(wanted func(text string) bool) bool {
+	for _, e := range in.byNumber {
+		if wanted(e.whole) || e.text != e.whole && wanted(e.text) {
+			return true
+		}
+	}
+	return false
 }
 
 // Stats returns the table's counters.
