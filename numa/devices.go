@@ -40,13 +40,20 @@ func (r *reader) devices(t *Topology) {
 			t.Disks[numbers] = Device{filepath.Base(dir), r.nodesOf(dir)}
 		}
 	}
+
+	virtual := filepath.Join(r.sys, "devices/virtual/net") + "/"
 	for _, name := range names(filepath.Join(r.sys, "class/net")) {
 		link := filepath.Join(r.sys, "class/net", name)
+		dir := target(link)
+		if strings.HasPrefix(dir, virtual) {
+			continue // each pod has such an interface, which is attached to no node
+		}
+
 		state, err := os.ReadFile(filepath.Join(link, "operstate"))
 		if err != nil || strings.TrimSpace(string(state)) == "down" {
 			continue // the interface carries no traffic
 		}
-		if nodes := r.nodesOf(target(link)); nodes.Len() > 0 {
+		if nodes := r.nodesOf(dir); nodes.Len() > 0 {
 			t.Interfaces = append(t.Interfaces, Device{name, nodes})
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"math"
 	"os"
-	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -44,7 +43,7 @@ func tuneRuntime(ctx context.Context, cgroupRoot string, log *slog.Logger) {
 			log.Warn("cannot read the agent's memory limit; set GOMEMLIMIT if it has one", "component", "agent", "err", err)
 			return
 		}
-		debug.SetMemoryLimit(goMemoryLimit(limit, mapBytes("/proc/self/fdinfo")))
+		debug.SetMemoryLimit(goMemoryLimit(limit, mapBytes("/proc/self")))
 		select {
 		case <-ctx.Done():
 			return
@@ -63,11 +62,17 @@ func goMemoryLimit(cgroupLimit, maps int64) int64 {
 }
 
 // mapBytes returns the size of the BPF maps that a process has open (bpf_map_show_fdinfo in kernel/bpf/syscall.c).
-func mapBytes(fdinfo string) (total int64) {
-	names, _ := filepath.Glob(fdinfo + "/*") // the pattern is valid
+// process is its directory in procfs.
+func mapBytes(process string) (total int64) {
+	descriptors, _ := os.ReadDir(process + "/fd") // without them, the reserve has to cover the maps
 	seen := map[int64]bool{}
-	for _, name := range names {
-		info, _ := os.ReadFile(name) // empty if the descriptor was closed
+	for _, fd := range descriptors {
+		link, _ := os.Readlink(process + "/fd/" + fd.Name()) // empty if the descriptor was closed
+		if link != "anon_inode:bpf-map" {
+			continue // most are cgroup files, ten for each instance
+		}
+
+		info, _ := os.ReadFile(process + "/fdinfo/" + fd.Name()) // empty if it was closed since
 		field := func(key string) int64 {
 			_, rest, _ := strings.Cut(string(info), "\n"+key+":\t")
 			value, _, _ := strings.Cut(rest, "\n")

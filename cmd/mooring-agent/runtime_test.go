@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,11 +22,18 @@ func TestGoMemoryLimit(t *testing.T) {
 
 func TestMapBytesCountsEachMapOnce(t *testing.T) {
 	dir := t.TempDir()
+	require.NoError(t, os.Mkdir(dir+"/fd", 0o700))
+	require.NoError(t, os.Mkdir(dir+"/fdinfo", 0o700))
 	for fd, info := range map[string]string{
 		"3": "memlock:\t4096\nmap_id:\t7\n", "4": "memlock:\t4096\nmap_id:\t7\n", "5": "memlock:\t100\nmap_id:\t8\n",
 		"6": "memlock:\t8192\nprog_id:\t9\n",
 	} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, fd), []byte("pos:\t0\n"+info), 0o600))
+		kind := "anon_inode:bpf-map"
+		if strings.Contains(info, "prog_id") {
+			kind = "anon_inode:bpf-prog"
+		}
+		require.NoError(t, os.Symlink(kind, filepath.Join(dir, "fd", fd)))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "fdinfo", fd), []byte("pos:\t0\n"+info), 0o600))
 	}
 	require.EqualValues(t, 4196, mapBytes(dir))
 }
@@ -50,5 +58,5 @@ func TestEnvironmentOverridesRuntimeSettings(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	tuneRuntime(ctx, root, slog.Default())
 	require.Equal(t, maxProcs, runtime.GOMAXPROCS(0))
-	require.Equal(t, 850e6-mapBytes("/proc/self/fdinfo"), debug.SetMemoryLimit(-1))
+	require.Equal(t, 850e6-mapBytes("/proc/self"), debug.SetMemoryLimit(-1))
 }
