@@ -51,6 +51,8 @@ type denseNode struct {
 	holders   []*rig.Process
 	unhealthy int
 	figures   lab.Figures
+	// released is true while the agent of the last release runs, which needs no token.
+	released bool
 }
 
 // runDenseNode starts the servers without clients, and prints the figures that measure adds.
@@ -137,13 +139,31 @@ func (n *denseNode) query(c *pgconn.PgConn, text int) {
 func (n *denseNode) observe(length time.Duration) {
 	start := time.Now()
 	for at := denseScrapeInterval; at <= length; at += denseScrapeInterval {
-		for _, path := range []string{"/metrics", "/healthz"} {
-			if _, err := rig.Get(n.T.Context(), denseAgentURL+path); err != nil {
-				n.unhealthy++
-			}
+		_, err := n.metrics()
+		if err != nil {
+			n.unhealthy++
 		}
+
+		_, err = rig.Get(n.T.Context(), denseAgentURL+"/healthz")
+		if err != nil {
+			n.unhealthy++
+		}
+
 		time.Sleep(time.Until(start.Add(at)))
 	}
+}
+
+// metrics scrapes with TLS and a token, as the monitor of `install --monitoring` does. Only such a scrape has statement texts.
+func (n *denseNode) metrics() (string, error) {
+	if n.released {
+		return rig.Get(n.T.Context(), denseAgentURL+"/metrics")
+	}
+
+	token, err := n.MetricsToken()
+	if err != nil {
+		return "", err
+	}
+	return rig.GetWithToken(n.T.Context(), "https://"+testbed.NodeIP+":9750/metrics", token)
 }
 
 // repeat calls send at a rate per second while the agent is observed, and returns the number of calls.
@@ -183,7 +203,7 @@ func (n *denseNode) scrape() string {
 			return sumOfSeries(text, "mooring_snapshot_timestamp_seconds") > now
 		})
 	}
-	text, err := rig.Get(n.T.Context(), denseAgentURL+"/metrics")
+	text, err := n.metrics()
 	require.NoError(n.T, err)
 	require.NoError(n.T, os.WriteFile(n.Dir+"/logs/metrics.txt", []byte(text), 0o644))
 	return text
