@@ -1,7 +1,9 @@
-// Package page renders the web UI for the controller and for kubectl mooring ui: the fleet, instances and their
-// statements, nodes with their NUMA zones, experiments and report comparisons. It reads data only through a Source,
-// which is responsible for authorization.
+// Package page renders the web UI for the controller and for kubectl mooring ui. Both serve the table in routes.go.
+// A page reads data only through a Source, which is responsible for authorization.
 //
-// The pages can be read without JavaScript. Scripts add live updates, tabs, sorting and the selection in charts. All
-// text is escaped, and no external resources are loaded. Links between the pages of a Source are relative to Frame.Base.
+// Pages share these parts: form reads and redraws their inputs, dataTable and pageOf list rows, sqlBlock and
+// commandBlock show what users copy, and folded hides what needs no action. Only a problem has a color.
+//
+// The pages can be read without JavaScript. Scripts add live updates, tabs, sorting, copying and the selection in
+// charts. All text is escaped, and no external resources are loaded. Links between pages are relative to Frame.Base.
 package page

@@ -50,7 +50,7 @@ func serve(t *testing.T, source page.Source, now time.Time) *testSite {
 			if err != nil {
 				m = page.Failure(err)
 			}
-			page.Frame{Base: "/base/", Now: now}.Serve(out, m)
+			page.Frame{Base: "/base/", Now: now, Access: page.SeesNodes | page.SeesDrills}.Serve(out, m)
 		}
 	})))
 	t.Cleanup(server.Close)
