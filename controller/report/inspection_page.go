@@ -51,7 +51,7 @@ func (in *Inspection) Content(zone *time.Location) g.Node {
 	p := inspectionPage{zone}
 	var clusters g.Group
 	opened := 0
-	for _, c := range in.Clusters {
+	for _, c := range in.MostFailedFirst() {
 		open := len(in.Clusters) == 1 || c.AllChecksWith(CheckFailed) != "" && opened < maxOpenClusters
 		if open {
 			opened++
@@ -70,6 +70,20 @@ func (in *Inspection) Content(zone *time.Location) g.Node {
 		g.If(len(in.Undeclared) > 0, undeclared),
 		soft("A score is the weighted share of passed checks. What could not be checked earns no points."),
 	}
+}
+
+// MostFailedFirst sorts the clusters by the weight of their failed checks. A score is also low if little was checked.
+func (in *Inspection) MostFailedFirst() []InspectedCluster {
+	weights := map[string]int{}
+	for _, c := range in.Clusters {
+		for _, check := range checksOf(c)[CheckFailed] {
+			weights[c.Title()] += check.Weight
+		}
+	}
+
+	return slices.SortedStableFunc(slices.Values(in.Clusters), func(a, b InspectedCluster) int {
+		return weights[b.Title()] - weights[a.Title()]
+	})
 }
 
 type inspectionPage struct{ zone *time.Location }
@@ -131,7 +145,7 @@ func (p inspectionPage) cluster(c InspectedCluster, open bool) g.Node {
 
 	return h.Details(h.Class("cluster"), g.If(open, g.Attr("open")),
 		h.Summary(h.B(g.Text(c.Title())), counts, h.Small(g.Text(scores))),
-		failed, changes, others, read,
+		failed, h.Div(h.Class("rest"), others, changes), read,
 	)
 }
 

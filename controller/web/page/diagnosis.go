@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/sql/sqlformat"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -81,13 +82,21 @@ func (v view) bullets(lines []string) g.Node {
 
 func (v view) digestLink(id string) g.Node { return v.ofDigest(id).link(g.Text("digest " + id)) }
 
-// nextStep renders a finding's advice, with the command that ends a blocker as code.
+// nextStep renders a finding's advice, with each of its commands as a block that can be copied.
 func nextStep(f *agentpb.Finding) g.Node {
-	next, command := printable(f.GetNext()), partsOf(f).endCommand
-	if before, ok := strings.CutSuffix(next, command); ok && command != "" {
-		return g.Group{h.P(h.B(g.Text("Next step: ")), g.Text(before)), commandBlock(command)}
+	rest := printable(f.GetNext())
+	label := g.Node(h.B(g.Text("Next step: ")))
+
+	var all g.Group
+	for _, command := range partsOf(f).commands {
+		before, after, found := strings.Cut(rest, command)
+		if found {
+			all = append(all, h.P(label, g.Text(before)), commandBlock(sqlformat.Format(command)))
+			label = nil
+			rest = capitalized(strings.TrimSpace(after))
+		}
 	}
-	return g.If(next != "", h.P(h.B(g.Text("Next step: ")), g.Text(next)))
+	return append(all, g.If(rest != "", h.P(label, g.Text(rest))))
 }
 
 // blockers renders a chain as a tree. It omits the commands that are part of the advice.

@@ -178,7 +178,8 @@ func (e experiment) faultCell() cell {
 // experimentsPage starts with those that have not finished, and then the problems that no later run has replaced.
 func (s Source) experimentsPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
-	namespace := or(f.namespace(), s.Namespace)
+	f.preset("namespace", s.Namespace)
+	namespace := f.namespace()
 	if !f.valid() {
 		return invalidInput("Experiments", namespaceForm(f, r)), nil
 	}

@@ -45,6 +45,13 @@ func (f *form) name(field string) string {
 	return name
 }
 
+// preset fills in a field that is empty.
+func (f *form) preset(name, value string) {
+	if f.text(name) == "" && value != "" {
+		f.values.Set(name, value)
+	}
+}
+
 // namespace reads the field of that name.
 func (f *form) namespace() string {
 	name := f.name("namespace")

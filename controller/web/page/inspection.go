@@ -25,7 +25,8 @@ func inspectionAddress(namespace, database, action string) string {
 // inspectionPage shows the audit of a database, a namespace or the fleet. It reads the servers only on request.
 func (s Source) inspectionPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
-	namespace := or(f.namespace(), s.Namespace)
+	f.preset("namespace", s.Namespace)
+	namespace := f.namespace()
 	database := f.name("database")
 	action := f.text("action")
 
@@ -67,7 +68,7 @@ func (s Source) inspectionPage(ctx context.Context, r request) (Main, error) {
 
 	shown := *result
 	var links g.Node
-	shown.Clusters, links = pageOf(r, result.Clusters, clustersPerPage)
+	shown.Clusters, links = pageOf(r, result.MostFailedFirst(), clustersPerPage)
 
 	reload := button(inspectionAddress(namespace, database, ""), "Reload")
 	body := g.Group{

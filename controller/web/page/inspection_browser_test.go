@@ -18,7 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
-// inspectedShop has five clusters with 40 checks each. Only the first two have failures, which are their last checks.
+// inspectedShop has five clusters with 40 checks each. Only the last two have failures, which are their last checks.
 func inspectedShop() *report.Inspection {
 	in := &report.Inspection{Time: noon}
 	for i := range 5 {
@@ -33,7 +33,7 @@ func inspectedShop() *report.Inspection {
 		}
 		add("unused-accounts", report.CheckUnknown,
 			report.AuditItem{Object: "app", Evidence: "no login in the 0s observed", Remedy: "ALTER ROLE app NOLOGIN;", Undecided: true})
-		if i < 2 {
+		if i >= 3 {
 			add("durability", report.CheckFailed, report.AuditItem{Object: "fsync", Evidence: "is off", Remedy: "ALTER SYSTEM SET fsync = on;"})
 			add("backup", report.CheckFailed)
 			audit.Changes = []report.AuditChange{{Time: noon, Text: "fsync changed from on to off"}}
@@ -53,7 +53,7 @@ func TestAnInspectionStartsWithItsFailuresInABrowser(t *testing.T) {
 	height, err := strconv.Atoi(tab.Await(`one("main").offsetHeight`))
 	require.NoError(t, err)
 	require.Less(t, height, 1000)
-	require.Regexp(t, `(?s)^shop/orders-0\s*2 failed\s*1 not checked.*durability\s*fsync.*backup.*on to off.*37 passed`, tab.Text(".cluster"))
+	require.Regexp(t, `(?s)^shop/orders-3\s*2 failed\s*1 not checked.*durability\s*fsync.*backup.*37 passed.*on to off`, tab.Text(".cluster"))
 	require.NotContains(t, tab.Text("main"), "good-")
 	require.NotRegexp(t, `\dT\d`, tab.Await(`one("main").textContent`), "times are readable")
 	require.NotContains(t, tab.Await(`one("main").textContent`), "NOLOGIN", "an undecided item has no remedy")

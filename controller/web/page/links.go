@@ -10,14 +10,14 @@ func (p databasePage) databaseLinks() g.Node {
 	if p.export {
 		return nil
 	}
-	return g.Group{
+	return h.Div(h.Class("buttons"),
 		button(inspectionAddress(p.namespace, p.Name, ""), "Inspection"),
 		button(capacityAddress(p.namespace, ""), "Capacity"),
 		button(indexPlanAddress(p.namespace, p.Name), "Index plan"),
 		button(p.comparisonPath(), "Check a change"),
 
 		p.exportLink("Export"),
-	}
+	)
 }
 
 // instanceLinks are the buttons in the header of an instance's page.
@@ -27,13 +27,13 @@ func (p *instancePage) instanceLinks() g.Node {
 	}
 
 	database := p.instance().Database
-	return g.Group{
+	return h.Div(h.Class("buttons"),
 		g.If(p.digest != "" && database != "", button(p.ofDatabase(database).url(), "Compare all shards")),
 		g.If(database != "", button(indexPlanAddress(p.namespace, database), "Index plan")),
 		g.If(p.digest == "", button(numaPath(p.instance().Namespace, p.instance().Pod), "NUMA")),
 
 		p.exportLink("Export"),
-	}
+	)
 }
 
 func button(address, label string, attributes ...g.Node) g.Node {

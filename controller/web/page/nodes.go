@@ -139,7 +139,7 @@ func instanceList(all []Instance) g.Node {
 			h.A(h.Href(instancePath(&i)), text(i.Namespace+"/"+or(i.Server, i.Pod))),
 			h.Small(g.Text(" "+printable(i.Role)+" ")),
 			g.If(len(i.Faults) > 0, h.B(text("fault: "+joinNames(i.Faults)+" "))),
-			g.If(i.Trouble != "", h.Span(h.Class("bad"), text(i.Trouble))),
+			g.If(i.Trouble != "", g.Group{badge(i.health()), h.Div(text(capitalized(i.Trouble)))}),
 		)
 	}))
 }

@@ -62,9 +62,7 @@ func searchView(f *form, now time.Time) view {
 
 func (s Source) recordsPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
-	if f.text("namespace") == "" {
-		r.query.Set("namespace", s.Namespace)
-	}
+	f.preset("namespace", s.Namespace)
 
 	v := searchView(f, r.now)
 	spec := v.pinned().searchSpec(f)

@@ -36,7 +36,7 @@ func searchFields() []searchField {
 		{name: "min", label: "At least", hint: "such as 500 ms", read: func(f *form, s *spec) {
 			s.Records.MinMicroseconds = f.duration("min").Microseconds()
 		}},
-		{name: "group", label: "Group by", hint: "such as user, table or tag:route", read: func(f *form, s *spec) {
+		{name: "group", label: "Group by", hint: "such as user, tag:route", read: func(f *form, s *spec) {
 			s.Records.GroupBy = listOf(f.text("group"))
 		}},
 		{name: "pod", label: "Pod", rare: true, read: func(f *form, s *spec) {

@@ -74,7 +74,8 @@ func reportCell(links g.Node, archived string) cell {
 
 func (s Source) reportsPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
-	namespace := or(f.namespace(), s.Namespace)
+	f.preset("namespace", s.Namespace)
+	namespace := f.namespace()
 	if !f.valid() {
 		return invalidInput("Reports", namespaceForm(f, r)), nil
 	}

@@ -139,6 +139,16 @@ func TestATypedFindingIsShownWhateverItsWords(t *testing.T) {
 	require.Equal(t, 1, strings.Count(text, "KILL 41"))
 }
 
+func TestAStatementInTheAdviceCanBeCopied(t *testing.T) {
+	const ddl = "CREATE INDEX ON orders (customer);"
+	source := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+		f := r.Explain.Findings[0]
+		f.Next = "review and run " + ddl + " see its plans"
+		f.Advice = []*agentpb.AdviceStep{{Action: "create-index", Argument: ddl}, {Action: "see-plan", Argument: "d0"}}
+	})
+	require.Contains(t, textAt(t, source, ordersPath), "Next step: review and run "+ddl+"CopySee its plans")
+}
+
 func TestVerdictClaimsOnlyWhatIsKnown(t *testing.T) {
 	type reply = agentpb.DiagnoseReply
 	for want, edit := range map[string]func(*page.Period, *reply){

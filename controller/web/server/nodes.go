@@ -71,6 +71,7 @@ func (r Reader) place(n *page.Node, x page.Instance) {
 		Pod:       x.Pod,
 		Server:    x.Server,
 		Role:      x.Role,
+		Health:    x.Health,
 		Trouble:   x.Trouble,
 		Faults:    x.Faults,
 	}

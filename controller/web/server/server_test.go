@@ -389,7 +389,7 @@ func TestNodesHaveTheirPoolAndThePodsThatAreDown(t *testing.T) {
 	for node, want := range map[string]string{
 		"n0": "NodePool core.*NUMA node 0.*db/pg-0",
 		"n1": "no NodePool.*On several NUMA nodes.*db/pg-1",
-		"n2": `Not running.*db/pg-2.*class="bad"`,
+		"n2": `Not running.*db/pg-2.*badge (warning|critical)`,
 	} {
 		_, body, _ := s.get("all", "/nodes/"+node)
 		require.Regexp(t, want, body)
