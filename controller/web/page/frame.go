@@ -86,7 +86,12 @@ func download(name, contentType, content string) Main {
 }
 
 // Status returns the HTTP status.
-func (m Main) Status() int { return cmp.Or(m.status, http.StatusOK) }
+func (m Main) Status() int {
+	if m.redirect != "" {
+		return http.StatusSeeOther
+	}
+	return cmp.Or(m.status, http.StatusOK)
+}
 
 // Render writes only the content, for a live update.
 func (m Main) Render(w io.Writer) error {

@@ -48,7 +48,7 @@ func (f Frame) Serve(out http.ResponseWriter, m Main) {
 	header := out.Header()
 	if m.redirect != "" {
 		header.Set("Location", or(f.Base, "/")+m.redirect)
-		out.WriteHeader(http.StatusSeeOther)
+		out.WriteHeader(m.Status())
 		return
 	}
 
