@@ -81,6 +81,9 @@ func shop(edits ...func(*page.Period, *agentpb.DiagnoseReply)) page.Source {
 			}
 			return nil
 		},
+		Query: func(context.Context, string, v1alpha1.DiagnosticQuerySpec) (any, error) {
+			return nil, errors.New("the shop has no reply to this query")
+		},
 		Period: func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
 			p := blocked(spec)
 			for _, edit := range edits {
