@@ -30,6 +30,6 @@ func TestRecordFilesAreOptIn(t *testing.T) {
 
 	const file = "/var/lib/mooring/records.jsonl"
 	require.Equal(t, append(args(before), "--records="+file), args(byChart(file)))
-	require.Contains(t, read(t, "../docs/installation.md"), "agent.records="+file+"`")
+	require.Contains(t, read(t, "../docs/reference/installation.md"), "agent.records="+file+"`")
 	require.Contains(t, read(t, "helm/mooring/values.yaml"), file)
 }

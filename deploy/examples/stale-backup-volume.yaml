@@ -1,5 +1,5 @@
 # A custom fault that makes the backup volume on the primary's node unresponsive for one minute. The
-# node administrator must allow the command first: see "Custom commands" in docs/chaos.md.
+# node administrator must allow the command first: see "Custom commands" in docs/reference/experiments.md.
 apiVersion: mooring.dev/v1alpha1
 kind: ChaosExperiment
 metadata:

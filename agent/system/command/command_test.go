@@ -84,7 +84,7 @@ func TestAListIsReadStrictly(t *testing.T) {
 }
 
 func TestTheListThatIsDocumentedIsTaken(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/chaos.md")
+	text, err := os.ReadFile("../../../docs/reference/experiments.md")
 	require.NoError(t, err)
 	_, list, _ := strings.Cut(string(text), "```json\n")
 	list, _, _ = strings.Cut(list, "```")
