@@ -41,22 +41,6 @@ func valueText(f guard.Figure, v float64) string {
 	return number(v)
 }
 
-// change describes a value in relation to an earlier one.
-func change(now, before float64) string {
-	switch ratio := now / before; {
-	case now == before || math.Abs(ratio-1) < 0.005:
-		return "same"
-	case before <= 0:
-		return "▲ from 0"
-	case ratio >= 2:
-		return "▲ " + number(ratio) + "×"
-	case ratio > 1:
-		return "▲ " + percentage(ratio-1)
-	default:
-		return "▼ " + percentage(1-ratio)
-	}
-}
-
 // capitalized leaves a first word alone that looks like a name or a command, such as p99 or orders-0.
 func capitalized(s string) string {
 	word, _, _ := strings.Cut(s, " ")

@@ -104,7 +104,7 @@ func (p *instancePage) summary() g.Node {
 			return h.Div(h.Dt(g.Text(label)), h.Dd(h.Small(g.Text("unknown"))))
 		}
 		if before, ok := p.overPeriod(p.earlier.Diagnosis.Value, p.earlierSteps, f); ok {
-			suffix += " " + change(v, before)
+			suffix += " (was " + valueText(f, before) + ")"
 		}
 		return h.Div(h.Dt(g.Text(label)), h.Dd(g.Text(valueText(f, v)), h.Small(g.Text(suffix))))
 	}

@@ -209,7 +209,7 @@ func TestAnOpenedIncidentComesFirst(t *testing.T) {
 func TestComparisonWithAnEarlierPeriod(t *testing.T) {
 	s := shop()
 	s.Query = answering(slowerOrders())
-	require.Regexp(t, "Worse.*takes 9 ms.*against the week beforeOpen the comparison.*Calls/s200 ▲ 2×.*week before",
+	require.Regexp(t, "Worse.*takes 9 ms.*against the week beforeOpen the comparison.*Calls/s200 .was 100..*week before",
 		textAt(t, s, ordersPath+"?compare=week"))
 
 	s.Period = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {

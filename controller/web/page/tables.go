@@ -54,14 +54,6 @@ func loadCell(load float64, label string, segments ...g.Node) cell {
 	return cell{h.Div(h.Class("load"), h.Title(label), bar(label, segments...), h.Span(g.Text(number(load)))), true, load}
 }
 
-// since adds the change from an earlier value.
-func (c cell) since(before cell) cell {
-	if c.value >= 0 && before.value >= 0 {
-		c.content = g.Group{c.content, h.Small(h.Class("change"), g.Text(change(c.value, before.value)))}
-	}
-	return c
-}
-
 // dataTable is a table that the script can sort by any column.
 type dataTable struct {
 	title, note string
@@ -141,7 +133,7 @@ func (p *instancePage) loadBy(dimension string) dataTable {
 		load := loadCell(l.GetSessions(), percentage(share), segment("plain", 0, share))
 		for _, before := range p.earlier.Diagnosis.Value.GetLoad() {
 			if before.GetDimension() == dimension && before.GetName() == l.GetName() {
-				load = load.since(numberCell(before.GetSessions()))
+				load.content = g.Group{load.content, h.Small(h.Class("change"), g.Text("was "+number(before.GetSessions())))}
 			}
 		}
 		t.add(textCell(joined(l.GetWorkload(), l.GetName())), load, shareCell(share))
