@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -104,11 +103,6 @@ func slowerPrimaryFailsTheGate(b *testbed.Bed) {
 	l := siteLayout{engine: "postgresql", replica: new(withoutIndexScans), login: true}
 	s := openWindow(b, "orders", l, 130*time.Second, func(*changeSite) {})
 	s.switchOver()
-
-	b.Until("the switchover is recorded", func() bool {
-		out, _ := s.compare("--change", "failover")
-		return strings.Contains(out, "failover on orders-1")
-	})
 
 	r := s.awaitWorse("failover")
 	primary := query.Group{Role: "primary"}

@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -17,10 +18,14 @@ const (
 	reconnectTime = 15 * time.Second
 	// maxRestarts is how often a change restarts one member: for a switchover, and for its update. More is a crash loop.
 	maxRestarts = 2
-	// A change has started up to recordLag before its record. The agent reads settings only once a minute.
-	recordLag        = 30 * time.Second
-	settingRecordLag = 75 * time.Second
+	// A change has started up to recordLag before its record.
+	recordLag = 30 * time.Second
+	// MaxRecordLag is the lag of settings and plans. The agent reads them only once a minute.
+	MaxRecordLag = 75 * time.Second
 )
+
+// ErrNotRecorded means that the history has no change of the requested kind.
+var ErrNotRecorded = errors.New("Mooring has recorded no such change")
 
 // EarlierDays are the ages of the days that show what is usual at a time of day.
 func EarlierDays() []int { return []int{1, 2, 7} }
@@ -116,7 +121,7 @@ func FindRecorded(changes []query.Change, kind string, within query.Span) (_ que
 
 		lag := recordLag
 		if first.Kind == string(state.ChangeSetting) || first.Kind == string(state.ChangePlan) {
-			lag = settingRecordLag
+			lag = MaxRecordLag
 		}
 		return query.Span{From: first.Time.Add(-lag), To: first.Time}, true
 	}

@@ -281,5 +281,5 @@ func (d *comparedDatabase) startOfChange(ctx context.Context, r *v1alpha1.Compar
 			return query.Span{}, fmt.Errorf("no such change was found, but the history of %s is missing: %s", x.Member.Name, x.Gap)
 		}
 	}
-	return query.Span{}, fmt.Errorf("Mooring has recorded no such change of %s: specify the time of the change instead", d.name)
+	return query.Span{}, fmt.Errorf("%w of %s: specify the time of the change instead", comparison.ErrNotRecorded, d.name)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/reports"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
@@ -152,6 +153,13 @@ func (f *compareFlags) await(ctx context.Context, r *request) (_ *query.Comparis
 		deadline = time.After(f.timeout)
 	}
 
+	if f.watch && r.spec.Compare.Kind != "" {
+		err := f.awaitRecord(ctx, r, deadline)
+		if err != nil {
+			return nil, false, err
+		}
+	}
+
 	var latest *query.Comparison
 	var progress string
 	for failures := 0; ; {
@@ -193,6 +201,35 @@ func (f *compareFlags) await(ctx context.Context, r *request) (_ *query.Comparis
 		case <-time.After(retriesPerStep * r.RetryInterval):
 		}
 	}
+}
+
+// awaitRecord lets the agents record a change that has just been made. Until then, the last recorded change is an earlier
+// one, whose verdict must not open a gate.
+func (f *compareFlags) awaitRecord(ctx context.Context, r *request, deadline <-chan time.Time) error {
+	recent := r.Now().Add(-comparison.MaxRecordLag)
+	for waited := time.Duration(0); waited < comparison.MaxRecordLag; waited += trend.Step {
+		result := &query.Comparison{}
+		err := r.do(ctx, result)
+		if err != nil && !strings.Contains(err.Error(), comparison.ErrNotRecorded.Error()) {
+			return err
+		}
+		if result.Change.After(recent) {
+			return nil
+		}
+
+		if waited == 0 {
+			fmt.Fprintln(r.ErrOut, "waiting: the latest change may not be recorded yet")
+		}
+
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-deadline:
+			return plugin.Timeoutf("no new change was recorded within %v: specify its time with --change", f.timeout)
+		case <-time.After(retriesPerStep * r.RetryInterval):
+		}
+	}
+	return nil
 }
 
 // print writes the report. If that goes to a file, the terminal gets the text.

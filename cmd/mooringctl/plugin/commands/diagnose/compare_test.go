@@ -78,12 +78,12 @@ func TestWatchWaitsForEvidence(t *testing.T) {
 	early := comparisonWith(query.Unknown, true)
 	good := comparisonWith(query.AsGood, false)
 
-	c, asked := comparing(t, early, early, good)
+	c, asked := comparing(t, early, early, early, good)
 	_, progress, err := c.Run(t.Context(), "compare", "--change", "failover", "--watch")
 	require.NoError(t, err)
-	require.Len(t, *asked, 3)
+	require.Len(t, *asked, 4)
 	assert.Equal(t, 1, strings.Count(progress, "waiting: unknown"))
-	assert.NotNil(t, (*asked)[1].Compare.Change, "it keeps the change that it has found")
+	assert.NotNil(t, (*asked)[2].Compare.Change, "it keeps the change that it has found")
 
 	c, asked = comparing(t, good, good, comparisonWith(query.Worse, false))
 	_, _, err = c.Run(t.Context(), "compare", "--since", "10m", "--watch")
@@ -94,6 +94,19 @@ func TestWatchWaitsForEvidence(t *testing.T) {
 	out, _, err := c.Run(t.Context(), "compare", "--watch", "--timeout", "50ms")
 	assert.Equal(t, 3, plugintest.ExitStatus(err))
 	assert.Contains(t, out, "UNKNOWN")
+}
+
+func TestWatchDoesNotTakeAnEarlierChangeForOneThatIsNotRecordedYet(t *testing.T) {
+	lastWeek := comparisonWith(query.AsGood, false)
+	lastWeek.Change = lastWeek.Change.AddDate(0, 0, -7)
+
+	c, _ := comparing(t, lastWeek, lastWeek, lastWeek, comparisonWith(query.Worse, false))
+	_, _, err := c.Run(t.Context(), "compare", "--change", "failover", "--watch")
+	require.ErrorContains(t, err, "worse")
+
+	c, _ = comparing(t, lastWeek)
+	_, _, err = c.Run(t.Context(), "compare", "--change", "failover", "--watch")
+	require.NoError(t, err, "no other change has followed")
 }
 
 func TestPeriodsAsUsersTypeThem(t *testing.T) {
