@@ -25,6 +25,9 @@ type presence struct {
 	longestPause time.Duration
 }
 
+// patience is the absence after which the client is missing.
+func (p *presence) patience() time.Duration { return max(minAbsence, absenceFactor*p.longestPause) }
+
 func (a *activity) clients() map[string]*presence {
 	all := map[string]*presence{}
 	for _, s := range a.steps {
@@ -70,6 +73,9 @@ func (c *comparison) checkClients() {
 		missing, verdict := c.judgeClient(address, before[address], after[address])
 		switch {
 		case verdict == query.AsGood:
+		case c.after.measured().Length() < before[address].patience():
+			found.add(query.Unknown, "%s has not connected yet, and has paused for up to %s before",
+				missing.Name(), before[address].longestPause.Round(time.Second))
 		case !missing.Running:
 			unexplained = append(unexplained, missing)
 		case partial:
@@ -82,10 +88,9 @@ func (c *comparison) checkClients() {
 
 	if len(unexplained) > newcomers {
 		c.report.Clients = append(c.report.Clients, unexplained...)
-		kept := c.after.front().rate() / max(minRate, c.before.front().finalRate())
-		if kept < keptTraffic {
-			found.add(query.Unknown, "%s no longer connects, and %.0f%% of the calls are missing: it may have ended, or be unable to connect",
-				unexplained[0].Name(), 100*(1-kept))
+		work := c.missingWork()
+		if work != "" {
+			found.add(query.Unknown, "%s no longer connects, and %s: it may have ended, or be unable to connect", unexplained[0].Name(), work)
 		}
 	}
 
@@ -98,6 +103,21 @@ func (c *comparison) checkClients() {
 	}
 	c.report.Clients = limited(c.report.Clients, maxListed)
 	c.addCheck(checkClients, found, evidence)
+}
+
+// missingWork describes the calls that no other client has taken over, or returns "".
+func (c *comparison) missingWork() string {
+	kept := c.after.front().rate() / max(minRate, c.before.front().finalRate())
+	if kept < keptTraffic {
+		return fmt.Sprintf("%.0f%% of the calls are missing", 100*(1-kept))
+	}
+
+	for _, s := range c.report.Statements {
+		if s.Trend == query.TrendGone {
+			return quoted(s.Digest, s.Text) + " no longer runs"
+		}
+	}
+	return ""
 }
 
 // isRegular tells a client that was connected until the change from a job or an administrator.
@@ -118,7 +138,11 @@ func (c *comparison) judgeClient(address string, before, after *presence) (query
 		missing.LastSeen = after.To
 		absent = measured.To.Sub(after.To)
 	}
-	if len(c.after.all.steps) == 0 || absent < max(minAbsence, absenceFactor*before.longestPause) {
+
+	// A client that has come at intervals must come once more.
+	early := absent < before.patience()
+	awaited := after == nil && absent >= minAbsence && before.Length() >= before.patience()
+	if len(c.after.all.steps) == 0 || early && !awaited {
 		return missing, query.AsGood
 	}
 
@@ -126,7 +150,7 @@ func (c *comparison) judgeClient(address string, before, after *presence) (query
 	if c.Client != nil {
 		pod = c.Client(address, missing.LastSeen)
 	}
-	if pod.Completed {
+	if pod.Completed || early && !pod.Running {
 		return missing, query.AsGood
 	}
 	missing.Workload = pod.Workload
@@ -137,8 +161,8 @@ func (c *comparison) judgeClient(address string, before, after *presence) (query
 		left := then == nil || day.after.measured().To.Sub(then.To) >= minAbsence
 		return left, day.before.all.clients()[address] != nil
 	})
-	if verdict == query.Worse && 2*absent < measured.Length() {
-		verdict = query.Unknown // it had returned, and may have left for a reason of its own
+	if verdict == query.Worse && (early || 2*absent < measured.Length()) {
+		verdict = query.Unknown // it may still come, or had returned and left for a reason of its own
 	}
 	return missing, verdict
 }

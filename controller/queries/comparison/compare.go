@@ -212,7 +212,7 @@ func (c *comparison) decide() {
 	r.Verdict = decisive.Verdict
 	r.Reason = decisive.Message
 	if r.Verdict == query.AsGood {
-		r.Reason = "no statement is much slower, and no new errors, missing clients or lost copies were found"
+		r.Reason = "no frequent statement is much slower, and no new errors, missing clients or lost copies were found"
 	}
 
 	// In a rolling restart, the next member may be about to return.

@@ -157,6 +157,15 @@ func restartsAt(times ...time.Duration) edit {
 	}
 }
 
+// batchComesUntil lets the batch connect once a minute.
+func batchComesUntil(end time.Duration) edit {
+	return func(l *timelines.Load, since time.Duration) {
+		if since >= end || (since+30*time.Second)%time.Minute != 0 {
+			l.Clients = []string{teller}
+		}
+	}
+}
+
 // nightly is true from the change's time of day on, for an hour.
 func nightly(since time.Duration) bool { return (since+30*day)%day < time.Hour }
 
@@ -189,6 +198,12 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 			l.Statements[0].CPU *= 2
 			l.Statements[2].Rate /= 5
 		}), "select balance"},
+		"a statement with a small share of a busy database": {database{primary: func(l *timelines.Load, since time.Duration) {
+			l.Statements[0].Rate = 20000
+			if since >= 0 {
+				l.Statements[1].CPU *= 10
+			}
+		}}, "update account"},
 		"commits wait longer": {onPrimary(func(l *timelines.Load) { l.Statements[1].Asleep *= 3 }), "update account.*locks or replicas"},
 		"a lower CPU limit": {onPrimary(func(l *timelines.Load) {
 			l.Millicores = 100
@@ -274,10 +289,11 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 				l.Statements[0].ErrorShare += 0.012
 			}
 		}}, "fail"},
-		"a rare statement fails": {onPrimary(func(l *timelines.Load) { l.Statements[2].ErrorShare = 0.04 }), "select count"},
-		"logins fail":            {onPrimary(func(l *timelines.Load) { l.FailedConnections = 3 }), "logins or connections"},
-		"a client cannot return": {onPrimary(func(l *timelines.Load) { l.Clients = l.Clients[:1] }), "deployment/batch .* no longer connects"},
-		"no client can return":   {onPrimary(func(l *timelines.Load) { *l = timelines.Load{} }), "no longer connects"},
+		"a rare statement fails":             {onPrimary(func(l *timelines.Load) { l.Statements[2].ErrorShare = 0.04 }), "select count"},
+		"logins fail":                        {onPrimary(func(l *timelines.Load) { l.FailedConnections = 3 }), "logins or connections"},
+		"a client cannot return":             {onPrimary(func(l *timelines.Load) { l.Clients = l.Clients[:1] }), "deployment/batch .* no longer connects"},
+		"a client with pauses cannot return": {database{primary: batchComesUntil(0)}, "deployment/batch .* no longer connects"},
+		"no client can return":               {onPrimary(func(l *timelines.Load) { *l = timelines.Load{} }), "no longer connects"},
 
 		"a replica is gone":                {database{replica: afterwards(func(l *timelines.Load) { l.Down = true })}, "1 of its 2 copies; db-1"},
 		"a replica has stopped":            {database{replica: afterwards(func(l *timelines.Load) { l.CopyFault = "it does not replicate" })}, "replicate"},
@@ -347,7 +363,19 @@ func TestHarmlessChangesAreAsGood(t *testing.T) {
 				l.Statements[0].CPU *= 3
 			}
 		}}},
-		"the guards hold": {database: database{guards: []string{"max-p99=110%", "max-errors=0.1%", "min-rate=90%"}}},
+		"a heartbeat is slower": {database: database{primary: func(l *timelines.Load, since time.Duration) {
+			scaleRates(l, 10)
+			heartbeat := timelines.Statement{Text: "update heartbeat set at = ?", Rate: 1, CPU: 0.2 * millis}
+			if since >= 0 {
+				heartbeat.CPU *= 3
+			}
+			l.Statements = append(l.Statements, heartbeat)
+		}}},
+		"one of several equal clients is scaled down": {database: database{
+			primary: afterwards(func(l *timelines.Load) { l.Clients = l.Clients[:1] }), endedClients: true,
+		}},
+		"a client with pauses has returned": {database: database{primary: batchComesUntil(time.Hour), elapsed: 2 * time.Minute}},
+		"the guards hold":                   {database: database{guards: []string{"max-p99=110%", "max-errors=0.1%", "min-rate=90%"}}},
 	})
 }
 
@@ -383,6 +411,16 @@ func TestWithoutEvidenceTheVerdictIsUnknown(t *testing.T) {
 			l.Clients = l.Clients[:1]
 			scaleRates(l, 0.5)
 		})}, "10.0.0.2 no longer connects"},
+		"a small client outside the cluster cannot connect": {database{endedClients: true, primary: func(l *timelines.Load, since time.Duration) {
+			l.Statements[2].CPU = millis
+			if since >= 0 {
+				l.Clients = l.Clients[:1]
+				l.Statements = l.Statements[:2]
+			}
+		}}, "10.0.0.2 no longer connects, and .select count.* no longer runs"},
+		"a client with pauses has not returned yet": {
+			database{primary: batchComesUntil(0), elapsed: 2 * time.Minute}, "deployment/batch .* has not connected yet",
+		},
 		"it becomes slow at the end": {database{primary: func(l *timelines.Load, since time.Duration) {
 			if since >= 280*time.Second {
 				l.Statements[0].CPU *= 3

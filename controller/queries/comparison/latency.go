@@ -15,8 +15,10 @@ import (
 const (
 	// soleRatio is the slowdown from which one statement decides the verdict, although its group stays within the margin.
 	soleRatio = 1.4
-	// A statement matters if it has minCallShare of its shard's calls, or adds minAddedShare to their time.
+	// A statement matters if it has minCallShare of its shard's calls, runs more often than a heartbeat, or adds
+	// minAddedShare to their time.
 	minCallShare  = 0.005
+	heartbeatRate = 2
 	minAddedShare = 0.05
 	// minCommonShare is the part of a shard's steady statements that must still run.
 	minCommonShare = 0.8
@@ -69,7 +71,7 @@ func (c *comparison) checkLatency() {
 	for _, shard := range keysOf(c.before.shards) {
 		c.checkCommonShare(&found, shard, all)
 	}
-	c.addCheck(checkLatency, found, fmt.Sprintf("none is much slower; statements compared: %d", len(compared)))
+	c.addCheck(checkLatency, found, fmt.Sprintf("no frequent statement is much slower; statements compared: %d", len(compared)))
 }
 
 // judgeGroup also adds the group's totals to the report.
@@ -121,7 +123,8 @@ func (c *comparison) judgeGroup(g query.Group) []*judged {
 // matters looks at the whole shard, so that monitoring alone cannot decide on an idle replica.
 func (j *judged) matters(before, after *activity) bool {
 	isFrequent := func(a *activity, u *usage) bool {
-		return u.calls >= minCallShare*a.total.calls && a.rateOf(u) >= minRate
+		rate := a.rateOf(u)
+		return rate > heartbeatRate || rate >= minRate && u.calls >= minCallShare*a.total.calls
 	}
 	usualTime := (before.total.own() + roundTrip) * after.total.timed
 	return isFrequent(before, j.before) || isFrequent(after, j.after) || j.added >= minAddedShare*usualTime && after.isUsed()
