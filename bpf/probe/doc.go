@@ -55,10 +55,10 @@
 //
 // # Counting requests
 //
-// The first keyword determines the operation; docs/measurements.md has the table. The probe skips whitespace, "(",
-// ";", a byte order mark and up to eight comments of 500 bytes (one of 128 in system call mode). MySQL's
-// executable comments count as text. Redis GEOSEARCHSTORE and GEORADIUS with STORE count as reads. A PL/SQL block
-// is a call, except in system call mode, where only the agent's classification brings it into an audit of writes.
+// The first keyword determines the operation; docs/reference/statements.md has the table. The probe skips
+// whitespace, "(", ";", a byte order mark and up to eight comments of 500 bytes (one of 128 in system call mode).
+// MySQL's executable comments count as text. Redis GEOSEARCHSTORE and GEORADIUS with STORE count as reads. A PL/SQL
+// block is a call, except in system call mode, where only the agent's classification brings it into an audit of writes.
 //
 // A request counts once under an operation. Each Sync and each Query of PostgreSQL ends a request, except in system
 // call mode. A PostgreSQL batch has the operation of its last statement, and a Redis pipeline that of its first
@@ -165,7 +165,7 @@
 // forks for each connection, so its probes attach to the file, trap in every process that maps it, and pause for all
 // of them. Probes for each backend would miss its login, and each would block fork on the machine while it attaches.
 // For the same reason, a libssl on NFS or FUSE is rejected: the kernel reads the probed code during that time.
-// docs/measurements.md lists the other unsupported cases.
+// docs/reference/statements.md lists the other unsupported cases.
 //
 // # TLS of TiDB and MongoDB
 //
@@ -199,6 +199,8 @@
 //   - Servers with more than 64 ports, and error codes beyond a server's first 64 (40 in metrics).
 //   - A reply truncated by a server exit counts as complete, unless the protocol marks the end or the client was slow.
 //   - The duration and template of a transaction whose connection closes.
+//   - Literals and comments, including a traceparent, after a quote whose meaning depends on the session's settings.
+//     Each variant of such a statement is a new text.
 //   - The outcome of a two-phase transaction that another connection ends, and of any in system call mode. It counts
 //     as "unknown". The phases are paired by connection, not by transaction ID.
 //   - Statements prepared on a connection that was idle between two agent restarts count as "other".
@@ -217,6 +219,7 @@
 //
 //   - The text of the first request on an existing connection, and in system call mode the first request after a
 //     failed COPY, unless one 8 KiB receive contains the whole request. The bytes could be data.
+//   - The rows of all but the last statement of a batch that returns rows.
 //   - A request that arrives before the reply to a COPY. Except in system call mode, it counts as a loss.
 //   - The query of a cursor that FETCH or MOVE names without FROM or IN. The fetch has a digest of its own.
 //   - A prepared statement name that is reused between two agents counts as the earlier statement.
@@ -230,6 +233,9 @@
 //   - The operation of TiDB's own statements in system call mode, and of a BATCH that a receive cuts before its
 //     statement. The audit still has their class.
 //   - Whether a COMMIT that fails with error 1105, 1180 or 2013 took effect. Other failed commits count as rollbacks.
+//   - A pipeline that has the same backlog at 32 receives in a row. The backlog counts as "unparsed", and results can go
+//     to the wrong command until it drains.
+//   - The outcome of a transaction that DDL, SET autocommit=1 or a connection reset ends.
 //   - The text of a query with more than three attributes.
 //   - Compression on a connection whose login was not read, if a receive cuts the header of a frame.
 //   - In system call mode, the new database after USE or COM_INIT_DB. SessionMoved reports once that it has changed,

@@ -24,7 +24,10 @@ func TestPromtoolQueriesInTheManual(t *testing.T) {
 	for _, m := range find("../../exporter/testdata/metrics.golden", `(?m)^(db_.*\}) ([0-9.]+)$`) {
 		input = append(input, map[string]any{"series": m[1], "values": fmt.Sprintf("0+%sx10", m[2])})
 	}
-	for _, m := range find("../../docs/monitoring.md", "(?s)```promql\n(.*?)```") {
+
+	const query = "(?s)```promql\n(.*?)```"
+	queries := append(find("../../docs/monitoring.md", query), find("../../docs/reference/statements.md", query)...)
+	for _, m := range queries {
 		checks = append(checks, map[string]any{
 			"expr": "group((" + m[1] + ") > 0)", "eval_time": "10m", "exp_samples": []map[string]any{{"labels": "{}", "value": 1}},
 		})

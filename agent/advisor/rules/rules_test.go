@@ -46,12 +46,12 @@ func judged(t *testing.T, in *Input, name string) *agentpb.CheckResult {
 }
 
 func TestEveryRuleIsDocumentedAndCanBeExempt(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/inspection.md")
+	manual, err := os.ReadFile("../../../docs/reference/checks.md")
 	require.NoError(t, err)
 	crd, err := os.ReadFile("../../../deploy/crds/mooring.dev_databasepolicies.yaml")
 	require.NoError(t, err)
 	for _, r := range table {
-		assert.True(t, regexp.MustCompile("`"+r.name+"`").Match(manual), "describe %s in docs/inspection.md", r.name)
+		assert.True(t, regexp.MustCompile("`"+r.name+"`").Match(manual), "describe %s in docs/reference/checks.md", r.name)
 		assert.True(t, regexp.MustCompile(`- `+r.name+`\n`).Match(crd), "add %s to v1alpha1.Exemption", r.name)
 	}
 }

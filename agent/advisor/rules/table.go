@@ -34,7 +34,7 @@ var (
 
 func parts(all ...catalog.Part) []catalog.Part { return all }
 
-// table is documented in docs/inspection.md.
+// table is documented in docs/reference/checks.md.
 var table = []rule{
 	{"durability", agentpb.GroupSettings, all, parts(catalog.Settings), enforce(durability)},
 	{"replication-safety", agentpb.GroupSettings, replicating, parts(catalog.Settings), enforce(replicationSafety)},

@@ -26,7 +26,7 @@ var groups = []string{
 // unreadServers stands for all checks of the agents if no member has a result.
 const unreadServers = "server-checks"
 
-// weights is documented in docs/inspection.md. The other checks have 1.
+// weights is documented in docs/reference/checks.md. The other checks have 1.
 var weights = map[string]int{
 	"durability": 10, "no-password": 10, "backup": 10, unreadServers: 40,
 	"replication-safety": 3, "memory-settings": 3, "superuser-logins": 3, "log-archiving": 3,

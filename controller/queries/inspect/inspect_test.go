@@ -249,7 +249,7 @@ func TestOnlyTheLeaderExportsScores(t *testing.T) {
 }
 
 func TestTheManualListsEveryCheck(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/inspection.md")
+	page, err := os.ReadFile("../../../docs/reference/checks.md")
 	require.NoError(t, err)
 	for _, check := range checks {
 		require.Contains(t, string(page), fmt.Sprintf("| `%s` | %d |", check.name, check.weight))

@@ -21,7 +21,7 @@ const criticalScore = 40
 // check returns at least one observation. The worst is its result.
 type check func(*cluster) []observation
 
-// checks is documented in docs/inspection.md. The weights add up to 100.
+// checks is documented in docs/reference/checks.md. The weights add up to 100.
 var checks = []struct {
 	name   string
 	weight int
