@@ -95,7 +95,8 @@ func (s *server) check(t *testing.T, cases []planCase) {
 // everyEngine has the cases whose SQL is portable. scan and lookup match the engine's operators.
 func everyEngine(scan, lookup string, hypothetical bool) []planCase {
 	index := func(table string, keys ...string) string {
-		return `^[^;]*\W` + table + `\W [^(]*\(\W` + strings.Join(keys, `\W, \W`) + `\W\)[^;]*;( PREPARE ddl FROM @ddl; EXECUTE ddl;)?$`
+		return `^(SET SESSION [^;]*;)?[^;]*\W` + table + `\W [^(]*\(\W` + strings.Join(keys, `\W, \W`) + `\W\)[^;]*;` +
+			`( PREPARE ddl FROM @ddl; EXECUTE ddl; SET SESSION [^;]*;)?$`
 	}
 	byCustomer, scans := index("orders", "customer_id"), scan+" on orders"
 	cases := []planCase{
@@ -360,7 +361,7 @@ func checkMySQL(t *testing.T, s *server) {
 		{name: "text", sql: "SELECT * FROM orders WHERE note = 'hush'", plan: "scan on orders", advice: "`note`\\(191\\)"},
 		{
 			name: "names", sql: "SELECT * FROM `账户 ``x``` a WHERE a.`客户<b>` = 73519",
-			plan: "on 账户 `x` \\[客户<b>\\]", advice: "`shop`.`账户 ``x``` ADD INDEX .* \\(`客户<b>`\\)",
+			plan: "on 账户 `x` \\[客户<b>\\]", advice: "`shop`.`账户 ``x``` (WAIT 2 )?ADD INDEX .* \\(`客户<b>`\\)",
 		},
 		{
 			name: "index that the types defeat", sql: "SELECT * FROM customers WHERE email = 73519",

@@ -3,8 +3,8 @@ package rules
 import (
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/agent/sql/indexddl"
 )
 
 // maxRewriteBytes takes a few seconds to copy.
@@ -42,13 +42,14 @@ func (in *Input) rewrite(database string, tables []*catalog.Table, statements []
 		bytes += t.DataBytes
 	}
 
-	switch {
-	case bytes > maxRewriteBytes:
+	if bytes > maxRewriteBytes {
 		return afterPlanning(size(bytes), text, database)
-	case in.Engine == state.PostgreSQL:
-		return inDatabase("BEGIN; SET LOCAL lock_timeout = '2s'; "+text+" COMMIT;", database)
 	}
-	return "SET SESSION lock_wait_timeout = 2; " + text + " SET SESSION lock_wait_timeout = DEFAULT;"
+	return inDatabase(in.withLockTimeout(text), database)
+}
+
+func (in *Input) withLockTimeout(statements string) string {
+	return indexddl.Server{Engine: in.Engine}.WithLockTimeout(statements)
 }
 
 // afterPlanning returns a step, not a statement. It has no semicolon, so that no part of it runs if it is pasted.

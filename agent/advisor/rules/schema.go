@@ -126,9 +126,14 @@ func forbid(feature catalog.Feature, noun string) func(*Input, *result) {
 }
 
 func (in *Input) drop(o catalog.Object) string {
-	switch onPostgres := in.Engine == state.PostgreSQL; {
-	case in.Engine == state.MongoDB:
+	if in.Engine == state.MongoDB {
 		return indexddl.Collection(o.Schema, o.Name) + ".drop()"
+	}
+	return in.withLockTimeout(in.dropInSQL(o))
+}
+
+func (in *Input) dropInSQL(o catalog.Object) string {
+	switch onPostgres := in.Engine == state.PostgreSQL; {
 	case o.Feature == catalog.ForeignKeys:
 		return fmt.Sprintf("ALTER TABLE %s DROP %s %s;", in.identifier(o.Schema, o.Table), o.Kind, in.identifier(o.Name))
 	case o.Feature == catalog.Triggers && onPostgres:

@@ -132,7 +132,7 @@ func bloat(in *Input, r *result) {
 		table := in.identifier(t.Schema, t.Table)
 		switch {
 		case isBloated(t.RowSpace):
-			remedy := "ALTER TABLE " + table + " FORCE, ALGORITHM=INPLACE, LOCK=NONE;"
+			remedy := in.withLockTimeout("ALTER TABLE " + table + " FORCE, ALGORITHM=INPLACE, LOCK=NONE;")
 			switch {
 			case in.Engine == state.PostgreSQL:
 				remedy = inDatabase("rebuild it with pg_repack, or in a maintenance window with VACUUM FULL "+table, t.Database)

@@ -26,7 +26,7 @@ func (s Server) Remove(x Existing) string {
 		name := JSON(x.Name)
 		return fmt.Sprintf("%s.getIndexes().some(x => x.name == %s) && %[1]s.dropIndex(%[2]s)", Collection(x.Schema, x.Table), name)
 	case x.Partitioned:
-		return "DROP INDEX IF EXISTS " + s.Quote(x.Schema, x.Name) + ";"
+		return s.WithLockTimeout("DROP INDEX IF EXISTS " + s.Quote(x.Schema, x.Name) + ";")
 	}
 	return s.Drop(x.index())
 }
@@ -41,7 +41,7 @@ func (s Server) SetHidden(x Existing, hidden bool) string {
 		return show
 	}
 
-	table := "ALTER TABLE " + s.Quote(x.Schema, x.Table)
+	table := s.alterTable(x.index())
 	switch s.Engine {
 	case state.MongoDB:
 		return Collection(x.Schema, x.Table) + choose(".hideIndex(", ".unhideIndex(") + JSON(x.Name) + ")"
@@ -64,14 +64,16 @@ func (s Server) Recreate(x Existing, unique bool, definition string) string {
 	onTable := " IF NOT EXISTS " + name + " ON " + s.Quote(x.Schema, x.Table) + " " + definition + ";"
 
 	switch {
-	case s.Engine == state.TiDB, x.Partitioned:
+	case s.Engine == state.TiDB:
 		return "CREATE " + kind + onTable
+	case x.Partitioned:
+		return s.WithLockTimeout("CREATE " + kind + onTable)
 	case s.Engine == state.PostgreSQL:
 		return "CREATE " + kind + " CONCURRENTLY" + onTable
 	case s.Engine == state.MariaDB:
 		return s.alter(x.index(), "ADD "+kind+" IF NOT EXISTS "+name+" "+definition) + ";"
 	}
-	return guard("NOT EXISTS", x.index(), s.alter(x.index(), "ADD "+kind+" "+name+" "+definition))
+	return s.guard("NOT EXISTS", x.index(), s.alter(x.index(), "ADD "+kind+" "+name+" "+definition))
 }
 
 // RecreateInMongoDB is Recreate for MongoDB. Each key is a field of a JSON object.

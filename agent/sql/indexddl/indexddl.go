@@ -1,7 +1,7 @@
 // Package indexddl writes the statements that create and drop an index.
 //
-// Each statement lets writes continue, and does nothing if it has run before. The caller chooses keys that the server
-// accepts for all values of their columns.
+// Each statement lets writes continue, and does nothing if it has run before. One that needs a lock for a moment fails
+// if it cannot get it soon. The caller chooses keys that the server accepts for all values of their columns.
 package indexddl
 
 import (
@@ -102,14 +102,14 @@ func (s Server) Create(x Index) []string {
 	case s.Engine == state.MariaDB:
 		return []string{s.alter(x, "ADD INDEX IF NOT EXISTS "+s.Quote(x.Name)+" "+keyList(x)) + ";"}
 	}
-	return []string{guard("NOT EXISTS", x, s.alter(x, "ADD INDEX "+s.Quote(x.Name)+" "+keyList(x)))}
+	return []string{s.guard("NOT EXISTS", x, s.alter(x, "ADD INDEX "+s.Quote(x.Name)+" "+keyList(x)))}
 }
 
 // createPartitioned builds the index of each partition by itself, because CONCURRENTLY does not work on their parent.
 // The parent's index becomes valid when all are attached.
 func (s Server) createPartitioned(x Index) []string {
 	onlyParent := func(x Index) string {
-		return "CREATE INDEX IF NOT EXISTS " + s.Quote(x.Name) + " ON ONLY " + s.Definition(x) + ";"
+		return s.WithLockTimeout("CREATE INDEX IF NOT EXISTS " + s.Quote(x.Name) + " ON ONLY " + s.Definition(x) + ";")
 	}
 	statements := []string{onlyParent(x)}
 
@@ -132,7 +132,7 @@ func (s Server) createPartitioned(x Index) []string {
 		ancestors = ancestors[:min(len(ancestors), max(1, p.Level))]
 		parent := ancestors[len(ancestors)-1]
 		attach := "ALTER INDEX " + s.Quote(parent.Schema, parent.Name) + " ATTACH PARTITION " + s.Quote(own.Schema, own.Name) + ";"
-		statements = append(statements, attach)
+		statements = append(statements, s.WithLockTimeout(attach))
 		ancestors = append(ancestors, own)
 	}
 	return statements
@@ -142,7 +142,7 @@ func (s Server) createPartitioned(x Index) []string {
 func (s Server) Drop(x Index) string {
 	switch {
 	case len(x.Partitions) > 0:
-		return "DROP INDEX IF EXISTS " + s.Quote(x.Schema, x.Name) + ";"
+		return s.WithLockTimeout("DROP INDEX IF EXISTS " + s.Quote(x.Schema, x.Name) + ";")
 	case s.Engine == state.PostgreSQL:
 		return "DROP INDEX CONCURRENTLY IF EXISTS " + s.Quote(x.Schema, x.Name) + ";"
 	case s.Engine == state.TiDB:
@@ -155,18 +155,38 @@ func (s Server) Drop(x Index) string {
 
 // alter returns a statement that fails if the server would have to block writes.
 func (s Server) alter(x Index, change string) string {
-	return "ALTER TABLE " + s.Quote(x.Schema, x.Table) + " " + change + ", ALGORITHM=INPLACE, LOCK=NONE"
+	return s.alterTable(x) + " " + change + ", ALGORITHM=INPLACE, LOCK=NONE"
+}
+
+// alterTable has MariaDB's short form of WithLockTimeout.
+func (s Server) alterTable(x Index) string {
+	text := "ALTER TABLE " + s.Quote(x.Schema, x.Table)
+	if s.Engine == state.MariaDB {
+		text += " WAIT " + lockSeconds
+	}
+	return text
+}
+
+const lockSeconds = "2"
+
+// WithLockTimeout makes SQL statements fail instead of waiting long for a table's lock. While they wait behind an open
+// transaction, all other statements on the table wait behind them, even if the DDL is online.
+func (s Server) WithLockTimeout(statements string) string {
+	if s.Engine == state.PostgreSQL {
+		return "BEGIN; SET LOCAL lock_timeout = '" + lockSeconds + "s'; " + statements + " COMMIT;"
+	}
+	return "SET SESSION lock_wait_timeout = " + lockSeconds + "; " + statements + " SET SESSION lock_wait_timeout = DEFAULT;"
 }
 
 // IfExists returns a request for MySQL or MariaDB that runs a statement only if the index exists.
-func (s Server) IfExists(x Index, statement string) string { return guard("EXISTS", x, statement) }
+func (s Server) IfExists(x Index, statement string) string { return s.guard("EXISTS", x, statement) }
 
 // guard stands in for IF EXISTS and IF NOT EXISTS, which MySQL lacks for indexes.
-func guard(test string, x Index, statement string) string {
+func (s Server) guard(test string, x Index, statement string) string {
 	const request = "SET @ddl = IF(%s (SELECT 1 FROM information_schema.STATISTICS " +
 		"WHERE TABLE_SCHEMA = %s AND TABLE_NAME = %s AND INDEX_NAME = %s), %s, 'DO 0'); PREPARE ddl FROM @ddl; EXECUTE ddl;"
 	statement = strings.TrimSuffix(statement, ";")
-	return fmt.Sprintf(request, test, literal(x.Schema), literal(x.Table), literal(x.Name), literal(statement))
+	return s.WithLockTimeout(fmt.Sprintf(request, test, literal(x.Schema), literal(x.Table), literal(x.Name), literal(statement)))
 }
 
 // literal returns a string of MySQL that has the same value with and without NO_BACKSLASH_ESCAPES.
