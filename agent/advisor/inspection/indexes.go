@@ -73,10 +73,11 @@ func (r *record) usesOf(t *catalog.Table, facts *catalog.Facts, now time.Time) m
 			use = indexUse{Scans: x.Scans, Since: now.Unix()}
 		}
 
-		// A counter may have been reset. At first, its age is all that is known.
+		// A counter may have been reset. Only the index's own start covers the time before it was first seen: the index can
+		// be younger than the server's counters, and DDL on its table resets the count in MySQL.
 		counted := cmp.Or(x.CountedSince, facts.CountedSince)
-		isFirst := r.Result == nil && x.Scans == 0 && !facts.CountsRows
-		if !counted.IsZero() && (counted.Unix() > use.Since || isFirst) {
+		hasOwnStart := !known && x.Scans == 0 && !x.CountedSince.IsZero()
+		if !counted.IsZero() && (counted.Unix() > use.Since || hasOwnStart) {
 			use.Since = counted.Unix()
 		}
 		uses[x] = use

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -26,8 +27,9 @@ func TestAnIndexInheritsTheUseOfOneThatItReplaces(t *testing.T) {
 	narrow := catalog.Index{Name: "narrow", Ordered: true, Parts: []string{"a"}, Scans: 7}
 
 	var r record
-	require.Equal(t, onDay(0), r.idleSince(20, wide, narrow))
-	require.Equal(t, onDay(0), r.idleSince(25, wide, narrow))
+	require.Equal(t, onDay(10), r.idleSince(10, wide))
+	require.Equal(t, onDay(10), r.idleSince(20, wide, narrow))
+	require.Equal(t, onDay(10), r.idleSince(25, wide, narrow))
 	require.Equal(t, onDay(20), r.idleSince(31, wide), "a monthly job of the dropped index needs it")
 }
 
@@ -35,10 +37,15 @@ func TestUnverifiedPeriodsStartAgain(t *testing.T) {
 	x := catalog.Index{Name: "x"}
 
 	var r record
-	require.Equal(t, onDay(0), r.idleSince(40, x))
+	require.Equal(t, onDay(40), r.idleSince(40, x))
 	r.Result.Indexes = nil
 	require.Equal(t, onDay(41), r.idleSince(41, x))
 
 	x.Uncounted = true
 	require.Zero(t, r.idleSince(42, x))
+}
+
+func TestTheServersUptimeIsNotTheAgeOfAnIndex(t *testing.T) {
+	assert.Equal(t, onDay(90), new(record).idleSince(90, catalog.Index{Name: "x"}), "it may have been created yesterday")
+	assert.Equal(t, onDay(50), new(record).idleSince(90, catalog.Index{Name: "x", CountedSince: onDay(50)}))
 }

@@ -198,7 +198,7 @@ func TestAnIndexIsIdleSinceItsCountChanged(t *testing.T) {
 		defer func() { r.Result = &agentpb.InspectReply{} }()
 		return r.takeIndexes(facts, at(day))[name]
 	}
-	require.Equal(t, at(0), idle(10, 0, "a", 0), "at first, the age of the counters")
+	require.Equal(t, at(10), idle(10, 0, "a", 0))
 	require.Equal(t, at(11), idle(11, 0, "a", 5))
 	require.Equal(t, at(11), idle(50, 0, "a", 5))
 	require.Equal(t, at(51), idle(51, 0, "new", 0))
