@@ -215,7 +215,7 @@ func (m *mysql) newDraft(database string, parsed *sqlshape.Statement) (*draft, e
 		return nil, err
 	}
 
-	d.database, d.notes = likeliestSchema(tables)
+	d.database, d.guesses = likeliestSchema(tables)
 	return d, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -74,6 +75,8 @@ type draft struct {
 	basis, database string
 	statement       *sqlshape.Statement
 	notes           []string
+	// guesses say which of several tables of the same name it is for.
+	guesses []string
 	// estimator is nil if the server cannot tell how many rows a condition selects.
 	estimator indexadvice.Estimator
 	// withLengths adds the lengths of a table's strings. It is nil if the catalog has them.
@@ -131,7 +134,8 @@ func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 			Root:        d.root,
 			Fingerprint: fingerprint(d.root),
 		},
-		Notes: d.notes,
+		Notes: slices.Concat(d.guesses, d.notes),
+		Gaps:  d.guesses,
 	}
 	if d.statement == nil {
 		return r, nil
@@ -141,10 +145,21 @@ func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 	if err := p.describe(r, d, s); err != nil {
 		return nil, failureOf(err)
 	}
+	if foldedName.MatchString(s.Normalized) && slices.ContainsFunc(r.Tables, isNumbered) {
+		r.addGap("the digest stands for several numbered tables, and the plan is for those of one call: the others can need the same indexes")
+	}
 	if advise {
 		p.advise(r, d)
 	}
 	return r, nil
+}
+
+// foldedName matches what sqltext.FoldTables leaves of a name.
+var foldedName = regexp.MustCompile(`[\pL_]\?`)
+
+func isNumbered(t *catalog.Table) bool {
+	const digits = "0123456789"
+	return strings.TrimRight(t.Table, digits) != t.Table || strings.TrimRight(t.Schema, digits) != t.Schema
 }
 
 // serverText is a statement in one of the server's views.

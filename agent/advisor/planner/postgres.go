@@ -101,7 +101,7 @@ func (p *postgres) plan(s Statement) (*draft, error) {
 		database:  p.features.Database,
 		statement: parsed,
 	}
-	path, d.notes = path.completed(unqualified(parsed), tables)
+	path, d.guesses = path.completed(unqualified(parsed), tables)
 	targetSchema := path.schemaOf(parsed.Target.Name, tables)
 
 	if len(parsed.Query.List) == 0 {

@@ -51,14 +51,26 @@ func (c *candidates) add(statement *agentpb.WorkloadStatement, e *entry) {
 		return
 	}
 
+	c.addResult(statement, e.result, e.shareOf(e.result.Plan.GetDatabase()))
+	for _, use := range e.otherDatabases() {
+		if use.result != nil {
+			c.addResult(statement, use.result, e.shareOf(use.name))
+		}
+	}
+}
+
+// addResult takes the advice for the share of a statement's time that it spends in one database.
+func (c *candidates) addResult(statement *agentpb.WorkloadStatement, result *planner.Result, share float64) {
 	var database string
 	if c.dialect == indexadvice.Postgres {
-		database = e.result.Plan.GetDatabase()
+		database = result.Plan.GetDatabase()
 	}
-	for _, a := range e.result.Advice {
+
+	for _, a := range result.Advice {
+		a.Saving *= share
 		c.requests = append(c.requests, indexRequest{
 			statement: statement,
-			result:    e.result,
+			result:    result,
 			advice:    a,
 			own:       c.position(database, a.Index),
 		})

@@ -57,7 +57,7 @@ func (x *instance) nextToExamine(digests []string, now time.Time) string {
 
 	for _, digest := range digests {
 		e := x.entries[digest]
-		if e == nil || x.needsAdvice(e, now) {
+		if e == nil || x.needsAdvice(e, now) || len(x.dueDatabases(e, now)) > 0 {
 			return digest
 		}
 	}
@@ -65,12 +65,19 @@ func (x *instance) nextToExamine(digests []string, now time.Time) string {
 }
 
 func (x *instance) needsAdvice(e *entry, now time.Time) bool {
+	if e.failure == nil {
+		return !e.advised || x.isStale(e.attempted, now)
+	}
+
 	age := now.Sub(e.attempted)
 	isRefreshed := e.attempted.Before(x.examination.refreshed)
-	if e.failure != nil {
-		return e.failure.Kind != planner.Permanent && (age >= e.pause || isRefreshed && age >= requestedRetry)
-	}
-	return !e.advised || isRefreshed || age >= adviceFor || e.attempted.Before(x.ddl) && age >= minRetry
+	return e.failure.Kind != planner.Permanent && (age >= e.pause || isRefreshed && age >= requestedRetry)
+}
+
+// isStale reports whether advice of some time no longer counts.
+func (x *instance) isStale(advised, now time.Time) bool {
+	age := now.Sub(advised)
+	return advised.Before(x.examination.refreshed) || age >= adviceFor || advised.Before(x.ddl) && age >= minRetry
 }
 
 // startExamination reports whether one is requested. The caller must then call examine.
@@ -94,7 +101,7 @@ func (x *instance) examine(ctx context.Context, in *state.InstanceStatus, slots 
 
 	statements, _ := x.statementsOf(in, time.Now())
 	job := examinationJob{digests: digestsToExamine(statements)}
-	for len(job.digests) > 0 && job.failures < maxExaminationFailures {
+	for job.continues() {
 		err := x.cfg.Budgets.Of(x.id).Wait(ctx, routineReserve)
 		if err != nil || ctx.Err() != nil {
 			return
@@ -118,8 +125,15 @@ func withSlot(ctx context.Context, slots chan struct{}, do func()) {
 
 // examinationJob has the statements that an examination has not reached.
 type examinationJob struct {
-	digests  []string
-	failures int
+	digests []string
+	// databases has those in which the current statement has yet to be planned.
+	current   *entry
+	databases []databaseUse
+	failures  int
+}
+
+func (job *examinationJob) continues() bool {
+	return len(job.digests)+len(job.databases) > 0 && job.failures < maxExaminationFailures
 }
 
 // examineSome takes one turn. The caller must hold busy.
@@ -129,14 +143,8 @@ func (x *instance) examineSome(ctx context.Context, in *state.Instance, job *exa
 	defer p.Close()
 
 	start := time.Now()
-	for len(job.digests) > 0 && job.failures < maxExaminationFailures && ctx.Err() == nil {
-		e := x.dueEntry(job.digests[:1])
-		job.digests = job.digests[1:]
-		if e == nil {
-			continue
-		}
-
-		failure := x.plan(p, e, true, 0)
+	for job.continues() && ctx.Err() == nil {
+		failure := x.examineNext(p, job)
 		if failure != nil && failure.Kind != planner.Permanent {
 			job.failures++
 		}
@@ -146,17 +154,43 @@ func (x *instance) examineSome(ctx context.Context, in *state.Instance, job *exa
 	}
 }
 
+// examineNext makes at most one plan.
+func (x *instance) examineNext(p Planner, job *examinationJob) (failure *planner.Failure) {
+	if len(job.databases) > 0 {
+		use := job.databases[0]
+		job.databases = job.databases[1:]
+		return x.planElsewhere(p, job.current, use)
+	}
+
+	e, needsAdvice := x.dueEntry(job.digests[:1])
+	job.digests = job.digests[1:]
+	if e == nil {
+		return nil
+	}
+	if needsAdvice {
+		failure = x.plan(p, e, true, 0)
+	}
+
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	job.current = e
+	job.databases = x.dueDatabases(e, time.Now())
+	return failure
+}
+
 // dueEntry returns nil if none of the digests is due.
-func (x *instance) dueEntry(digests []string) *entry {
+func (x *instance) dueEntry(digests []string) (e *entry, needsAdvice bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
 	now := time.Now()
 	digest := x.nextToExamine(digests, now)
 	if digest == "" {
-		return nil
+		return nil, false
 	}
-	return x.entry(digest, now)
+
+	e = x.entry(digest, now)
+	return e, x.needsAdvice(e, now)
 }
 
 func (x *instance) endExamination() {

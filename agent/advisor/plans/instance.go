@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/statements/sample"
 	"github.com/mooring-dev/mooring/agent/system/panics"
 )
 
@@ -192,14 +193,7 @@ func (x *instance) textOf(digest string) string {
 // plan updates an entry. The caller must hold busy.
 func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *planner.Failure {
 	one := x.cfg.Samples.Get(x.id, e.digest, time.Now())
-	result, err := planSafely(p, planner.Statement{
-		Normalized: x.textOf(e.digest),
-		Sample:     one.Text,
-		Types:      one.Types,
-		Database:   one.Database,
-		User:       one.User,
-		Usage:      x.usage(e.digest),
-	}, advise)
+	result, err := planSafely(p, x.toPlan(e.digest, one), advise)
 
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -220,6 +214,17 @@ func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *p
 	}
 
 	return nil
+}
+
+func (x *instance) toPlan(digest string, one sample.Sample) planner.Statement {
+	return planner.Statement{
+		Normalized: x.textOf(digest),
+		Sample:     one.Text,
+		Types:      one.Types,
+		Database:   one.Database,
+		User:       one.User,
+		Usage:      x.usage(digest),
+	}
 }
 
 // planSafely lets a parser that fails on a text or a reply cost only this statement.

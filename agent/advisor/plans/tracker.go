@@ -110,6 +110,7 @@ func (t *Tracker) Update(ctx context.Context, snap *state.Snapshot) {
 			continue
 		}
 		x := t.track(&in.Instance)
+		x.observeDatabases(in.Sessions)
 		if x.startExamination(in, snap.Time) {
 			t.rounds.Go(func() { x.examine(ctx, in, t.slots) })
 		}

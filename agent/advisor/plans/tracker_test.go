@@ -1,6 +1,7 @@
 package plans
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -47,6 +48,8 @@ type rig struct {
 	partitions []catalog.Table
 	gaps       []string
 	usage      indexadvice.Usage
+	// database is that of a statement that names none.
+	database string
 }
 
 func run(t *testing.T, test func(*rig)) {
@@ -91,12 +94,13 @@ func (r *rig) Plan(s planner.Statement, advise bool) (*planner.Result, error) {
 	}
 
 	result.Plan.Fingerprint, result.Plan.Root = r.operator, &agentpb.PlanNode{Operator: r.operator, Table: "t", Access: "any"}
+	result.Plan.Database = cmp.Or(s.Database, r.database)
 	result.Gaps = r.gaps
 	r.usage = s.Usage
 	if advise && r.operator == "Seq Scan" {
 		table := &catalog.Table{Name: catalog.Name{Schema: "s", Table: "t"}}
 		table.Partitions = r.partitions
-		result.Advice = []indexadvice.Advice{{Index: indexadvice.Index{Table: table, Keys: []catalog.Key{{Column: "a"}}}}}
+		result.Advice = []indexadvice.Advice{{Index: indexadvice.Index{Table: table, Keys: []catalog.Key{{Column: "a"}}}, Saving: 0.9}}
 	}
 	return result, nil
 }

@@ -165,5 +165,5 @@ func (e *entry) unexamined() string {
 	case e == nil || !e.advised:
 		return "it has not been planned yet"
 	}
-	return strings.Join(e.result.Gaps, "; ")
+	return strings.Join(slices.Concat(e.result.Gaps, e.gapsElsewhere()), "; ")
 }

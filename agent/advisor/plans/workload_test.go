@@ -2,6 +2,7 @@ package plans
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -137,4 +138,32 @@ func TestEqualityKeysAreReorderedToServeMoreStatements(t *testing.T) {
 	require.Len(t, plan.Add, 1)
 	assert.Equal(t, []string{"c", "b", "a", "d"}, plan.Add[0].Keys)
 	assert.Len(t, plan.Add[0].Helps, 3)
+}
+
+func TestAStatementIsExaminedInEachDatabaseInWhichItRuns(t *testing.T) {
+	run(t, func(r *rig) {
+		r.operator = "Seq Scan"
+		r.database = "first"
+		r.called(lookup, 1000)
+		runIn := func(databases ...string) *indexplan.Plan {
+			r.in.Sessions = &state.Sessions{}
+			for _, name := range databases {
+				r.in.Sessions.List = append(r.in.Sessions.List, state.Session{State: state.SessionRunning, Digest: lookup, Database: name})
+			}
+			r.pass(time.Minute)
+			return indexplan.Decide([]indexplan.Member{{Workload: r.workload(false)}}, nil)
+		}
+
+		plan := runIn("first", "second", "second", "second")
+		require.Len(t, plan.Add, 2)
+		assert.Equal(t, []string{"second", "first"}, []string{plan.Add[0].Database, plan.Add[1].Database})
+		assert.InDelta(t, 3, plan.Add[0].Saved/plan.Add[1].Saved, 0.5)
+		assert.Empty(t, plan.Unexamined)
+
+		plan = runIn(strings.Split("abcdefghijklmnopqrstuvwxyz", "")...)
+		assert.Len(t, plan.Add, 1+maxOtherDatabases)
+		require.Len(t, plan.Unexamined, 1)
+		assert.Contains(t, plan.Unexamined[0].Reason, "more databases")
+		r.Wait()
+	})
 }
