@@ -3,7 +3,6 @@ package inspect
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"time"
 
@@ -28,18 +27,16 @@ func printAudit(t io.Writer, x report.InspectedCluster, wide bool) {
 		if check.Result == report.CheckNotApplicable && !wide {
 			continue
 		}
-		lines := slices.Clone(check.Evidence)
 		if cut := len(check.Items) - briefItems; cut > 0 && !wide {
 			check.Items, check.Omitted = check.Items[:briefItems], check.Omitted+cut
 		}
 
-		lines = append(lines, itemLines(check.Items)...)
+		lines := itemLines(check.Items)
 		if check.Omitted > 0 {
 			lines = append(lines, "- "+check.More())
 		}
 
-		check.Evidence = append(lines, itemLines(check.Exempt)...)
-		printCheck(t, check.InspectionCheck)
+		printCheck(t, check.InspectionCheck, append(lines, itemLines(check.Exempt)...)...)
 	}
 	fmt.Fprintf(t, "\n%s\n", x.Audit.ChangesTitle())
 	for _, c := range x.Audit.Changes {
@@ -49,12 +46,12 @@ func printAudit(t io.Writer, x report.InspectedCluster, wide bool) {
 
 func itemLines(items []report.AuditItem) (lines []string) {
 	for _, item := range items {
-		lines = append(lines, "- "+item.Object+": "+item.Description())
+		lines = append(lines, "- "+screen.OneLine(item.Object+": "+item.Description()))
 		if item.Statement != "" {
-			lines = append(lines, "> "+item.Statement)
+			lines = append(lines, "> "+screen.OneLine(item.Statement))
 		}
 		if item.Remedy != "" && !item.Undecided {
-			lines = append(lines, "Fix: "+item.Remedy)
+			lines = append(lines, "Fix: "+screen.Clean(item.Remedy)) // a name can have several spaces
 		}
 	}
 	return lines

@@ -198,11 +198,13 @@ func printChecks(t io.Writer, x report.InspectedCluster) {
 	}
 }
 
-func printCheck(t io.Writer, check report.InspectionCheck) {
+// printCheck takes further lines that are safe to print.
+func printCheck(t io.Writer, check report.InspectionCheck, items ...string) {
 	var lines []string
 	for _, line := range check.Evidence {
 		lines = append(lines, screen.OneLine(line))
 	}
+	lines = append(lines, items...)
 	if check.Remedy != "" {
 		lines = append(lines, "Remedy: "+screen.OneLine(check.Remedy))
 	}

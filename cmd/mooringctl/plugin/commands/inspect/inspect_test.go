@@ -62,7 +62,7 @@ func TestAudit(t *testing.T) {
 		Score: 40, Changes: []report.AuditChange{{Text: "fsync changed from on to off", Members: []string{"orders-1"}}},
 		Checks: []report.AuditCheck{{
 			InspectionCheck: report.InspectionCheck{Name: "durability", Weight: 10, Result: report.CheckFailed},
-			Items:           []report.AuditItem{{Object: "fsync\x1b", Evidence: "is off", Remedy: "ALTER SYSTEM"}},
+			Items:           []report.AuditItem{{Object: "fsync\x1b", Evidence: "is off", Remedy: `ALTER SYSTEM "two  spaces"`}},
 			Exempt:          []report.AuditItem{{Object: "full_page_writes", Evidence: "is off", Reason: "ZFS"}},
 		}},
 	}
@@ -81,7 +81,7 @@ func TestAudit(t *testing.T) {
 		require.Equal(t, status, plugintest.ExitStatus(err), "%s: %v", line, err)
 		return out
 	}
-	require.Regexp(t, `(?s)shop/orders +100 +40 +durability.*- fsync: is off\n +Fix: ALTER SYSTEM\n.*is off; exempt: ZFS.*to off \(on orders-1\)`,
+	require.Regexp(t, `(?s)shop/orders +100 +40 +durability.*- fsync: is off\n +Fix: ALTER SYSTEM "two  spaces"\n.*is off; exempt: ZFS.*to off \(on orders-1\)`,
 		run("inspect --audit --fail-below 41", 1))
 	require.Equal(t, []bool{true, false}, []bool{specs[0].Refresh, specs[1].Refresh}, "it reads once, and then waits")
 	require.Regexp(t, `(?s)audit 40 of 100.*ALTER SYSTEM.*exempt: ZFS.*on to off`, run("inspect --audit --cached --since 24h -o html", 0))

@@ -195,7 +195,7 @@ func (r *report) printMissing(out io.Writer, f featureReport) {
 		if grant.NoObject {
 			notes = append(notes, "the script must create its object first")
 		}
-		fmt.Fprintf(out, "  %s%s\n", screen.OneLine(grant.Statement), screen.Prefixed("  -- ", screen.OneLine(strings.Join(notes, "; "))))
+		fmt.Fprintf(out, "  %s%s\n", screen.Clean(grant.Statement), screen.Prefixed("  -- ", screen.OneLine(strings.Join(notes, "; "))))
 	}
 
 	if len(f.Missing) > shownGrants {
