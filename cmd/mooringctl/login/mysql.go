@@ -48,7 +48,7 @@ func (s Script) forMySQL(parts []probes.Part) string {
 		return s.grantOnDatabases(match[1], match[2])
 	})
 
-	text := "SET NAMES utf8mb4;\n\n" + script
+	text := "SET NAMES utf8mb4;\n" + s.requireDatabases() + "\n" + script
 	if !s.OverTCP || s.Engine == state.TiDB {
 		return text
 	}
@@ -58,6 +58,14 @@ func (s Script) forMySQL(parts []probes.Part) string {
 	text += strings.ReplaceAll(script, localAccount, ipv4) + strings.ReplaceAll(script, localAccount, ipv6)
 	for _, grant := range functionGrant.FindAllString(script, -1) {
 		text += strings.ReplaceAll(grant, localAccount, localAccount+", "+ipv4) + "\n"
+	}
+	return text
+}
+
+// requireDatabases fails for a misspelled name, which GRANT would accept.
+func (s Script) requireDatabases() (text string) {
+	for _, database := range s.Databases {
+		text += "SHOW TABLES FROM `" + database + "` LIKE '';\n"
 	}
 	return text
 }

@@ -87,6 +87,7 @@ func TestALaterScriptKeepsToTheNamedDatabases(t *testing.T) {
 	c.checked.Features[2].Missing[0].Database = "shop"
 	script, _ = c.login("")
 	require.Contains(t, script, "CURSOR FOR SELECT 'shop';")
+	require.Contains(t, script, "SHOW TABLES FROM `shop`", "a misspelled name stops the script")
 
 	script, _ = c.login("--databases *")
 	require.Contains(t, script, "information_schema.SCHEMATA")
@@ -158,4 +159,14 @@ func TestInvalidRequestsChangeNothing(t *testing.T) {
 		require.NoError(t, cluster.List(t.Context(), &secrets))
 		require.Empty(t, secrets.Items, c.flags)
 	}
+}
+
+func TestAMissingGrantKeepsTheSpacesOfItsNames(t *testing.T) {
+	const grant = `GRANT USAGE ON SCHEMA "two  spaces" TO mooring_planner;`
+	c := newCluster(t, "postgresql")
+	c.login("--features plans")
+
+	c.checked.Features[2].Missing = []query.MissingGrant{{Statement: grant}}
+	_, messages := c.login("")
+	require.Contains(t, messages, grant)
 }
