@@ -4,6 +4,7 @@ package capacity
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -129,6 +130,7 @@ func checkLasts(result *query.Capacity, period time.Duration) error {
 	}
 
 	unknown := result.Unknown()
+	hasNoPolicy := func(e query.Exhaustion) bool { return e.Usage.Outlook.State == query.OutlookNoPolicy }
 
 	switch {
 	case len(early) > 0:
@@ -140,6 +142,8 @@ func checkLasts(result *query.Capacity, period time.Duration) error {
 		return plugin.Failf("some pods or nodes have no data: run `kubectl mooring status` to check them")
 	case unknown > 0:
 		return plugin.Failf("no forecast for %s yet", units.Counted(unknown, "resource"))
+	case slices.ContainsFunc(result.ByUrgency(), hasNoPolicy):
+		return plugin.Failf("some databases have no forecast, because they have no policy: run `kubectl mooring adopt`")
 	case len(result.Instances) == 0:
 		return plugin.Failf("no database was found: check the namespace")
 	}

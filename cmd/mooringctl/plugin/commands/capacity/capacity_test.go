@@ -127,6 +127,7 @@ func TestExitStatusNeedsEvidence(t *testing.T) {
 		"the range starts soon": {func(*query.Capacity) {}, "624h", 1},
 		"full":                  {func(c *query.Capacity) { c.Instances[0].CPU.Outlook.State = query.OutlookFull }, "1d", 1},
 		"unknown":               {func(c *query.Capacity) { c.Instances[0].CPU.Outlook.State = query.OutlookUnknown }, "1d", 1},
+		"no policy":             {func(c *query.Capacity) { c.Instances[0].CPU.Outlook.State = query.OutlookNoPolicy }, "1d", 1},
 		"a silent node":         {func(c *query.Capacity) { c.Silent = map[string]string{"n2": "down"} }, "1d", 1},
 		"a stopped server":      {func(c *query.Capacity) { c.Unmeasured = []string{"shop/orders-1"} }, "1d", 1},
 		"a wrong namespace":     {func(c *query.Capacity) { *c = query.Capacity{} }, "1d", 1},
