@@ -27,29 +27,14 @@ func (s *Server) CheckLogin(ctx context.Context, r *agentpb.CheckLoginRequest) (
 	for i := range snap.Instances {
 		in := &snap.Instances[i].Instance
 		if in.ID == r.GetInstance() && in.Declared != nil && in.Namespace == r.GetNamespace() {
-			return s.agent.checkLogin(ctx, in), nil
+			return s.checkLogin(ctx, in), nil
 		}
 	}
 	return nil, statusOf(reject.Refused(fmt.Errorf("the agent has no policy for server %q yet", r.GetInstance())))
 }
 
-func (a *Agent) checkLogin(ctx context.Context, in *state.Instance) *agentpb.CheckLoginReply {
-	previous, err := a.probes.Prober().Verify(ctx, in.ID)
-	if err != nil {
-		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}
-	}
-
-	// A check that starts with a used-up share would stop halfway, and use the share up again.
-	waiting, cancel := context.WithTimeout(ctx, maxBudgetWait)
-	defer cancel()
-	if err := a.dialer().Budgets.Of(in.ID).Wait(waiting, budget.Burst); err != nil {
-		return &agentpb.CheckLoginReply{Error: err.Error()}
-	}
-
-	features, err := grants.Check(in.Engine, func(database string) (activeprobe.Conn, error) {
-		conn, _, err := a.dialer().Dial(ctx, in, database)
-		return conn, err
-	})
+func (s *Server) checkLogin(ctx context.Context, in *state.Instance) *agentpb.CheckLoginReply {
+	previous, err := s.agent.probes.Prober().Verify(ctx, in.ID)
 	if err != nil {
 		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}
 	}
@@ -61,8 +46,41 @@ func (a *Agent) checkLogin(ctx context.Context, in *state.Instance) *agentpb.Che
 		probes.Plans:     spec.Plans,
 		probes.Audit:     spec.Inspect,
 	}
+	features, err := s.checkGrants(ctx, in, enabled)
+	if err != nil {
+		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}
+	}
+
 	for _, f := range features {
 		f.Enabled = enabled[probes.Feature(f.Name)]
 	}
 	return &agentpb.CheckLoginReply{PreviousPassword: previous, Features: features}
+}
+
+// checkGrants asks the server. If its budget does not allow that, a recent check that passed is the answer.
+func (s *Server) checkGrants(ctx context.Context, in *state.Instance, enabled map[probes.Feature]bool) ([]*agentpb.LoginFeature, error) {
+	dialer := s.agent.dialer()
+
+	// A check that starts with a used-up share would stop halfway, and use the share up again.
+	waiting, cancel := context.WithTimeout(ctx, maxBudgetWait)
+	defer cancel()
+	err := dialer.Budgets.Of(in.ID).Wait(waiting, budget.Burst)
+	if err != nil {
+		features, passed := s.passes.Recall(in.ID, enabled)
+		if !passed {
+			return nil, err
+		}
+		return features, nil
+	}
+
+	features, err := grants.Check(in.Engine, func(database string) (activeprobe.Conn, error) {
+		conn, _, err := dialer.Dial(ctx, in, database)
+		return conn, err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	s.passes.Remember(in.ID, features)
+	return features, nil
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/grants"
 	"github.com/mooring-dev/mooring/agent/database/reach"
 	"github.com/mooring-dev/mooring/agent/faults/injector"
 	"github.com/mooring-dev/mooring/agent/node/policy"
@@ -40,11 +41,12 @@ type Server struct {
 
 	witness *reach.Witness
 	slots   *requestSlots
+	passes  *grants.Passes
 }
 
 // NewServer returns a Server for the given Agent.
 func NewServer(a *Agent, log *slog.Logger) *Server {
-	return &Server{agent: a, log: log, witness: &reach.Witness{}, slots: newRequestSlots()}
+	return &Server{agent: a, log: log, witness: &reach.Witness{}, slots: newRequestSlots(), passes: grants.NewPasses()}
 }
 
 // ServeUnix serves gRPC on the agent's Unix socket until ctx ends. The socket's mode is 0600, so only
