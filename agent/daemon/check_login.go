@@ -61,10 +61,11 @@ func (s *Server) checkLogin(ctx context.Context, in *state.Instance) *agentpb.Ch
 func (s *Server) checkGrants(ctx context.Context, in *state.Instance, enabled map[probes.Feature]bool) ([]*agentpb.LoginFeature, error) {
 	dialer := s.agent.dialer()
 
-	// A check that starts with a used-up share would stop halfway, and use the share up again.
+	// A check that starts with a used-up share would stop halfway. One that needs the whole share would never start
+	// beside the agent's own plans.
 	waiting, cancel := context.WithTimeout(ctx, maxBudgetWait)
 	defer cancel()
-	err := dialer.Budgets.Of(in.ID).Wait(waiting, budget.Burst)
+	err := dialer.Budgets.Of(in.ID).Wait(waiting, budget.Burst/2)
 	if err != nil {
 		features, passed := s.passes.Recall(in.ID, enabled)
 		if !passed {
