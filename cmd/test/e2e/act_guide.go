@@ -17,19 +17,35 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
-// followGuide goes from an empty cluster to a diagnosis and a report with the commands of the tutorials.
-func (s *stage) followGuide(ctx context.Context) error {
-	blocks, err := tutorialBlocks(s.Build.Source)
+// runTutorial runs the commands of a tutorial, and keeps their output under the name of its first page.
+func (s *stage) runTutorial(ctx context.Context, pages []string) error {
+	blocks, err := tutorialBlocks(s.Build.Source, pages)
 	if err != nil {
 		return err
 	}
-	start := time.Now()
+
 	var transcript bytes.Buffer
 	cmd := s.userCommand(ctx, "bash", "-c", transcriptScript(blocks, cluster.Timeout))
 	cmd.Stdout = io.MultiWriter(os.Stdout, &transcript)
 	cmd.Stderr = cmd.Stdout
-	if err := errors.Join(cmd.Run(), s.keep("getting-started.txt", transcript.Bytes())); err != nil {
-		return fmt.Errorf("run the commands of the tutorials: %w", err)
+	runErr := cmd.Run()
+
+	name := strings.TrimSuffix(filepath.Base(pages[0]), ".md") + ".txt"
+	keepErr := s.keep(name, transcript.Bytes())
+
+	err = errors.Join(runErr, keepErr)
+	if err != nil {
+		return fmt.Errorf("run the commands of %s: %w", strings.Join(pages, " and "), err)
+	}
+	return nil
+}
+
+// followGuide goes from an empty cluster to a diagnosis and a report with the commands of the tutorials.
+func (s *stage) followGuide(ctx context.Context) error {
+	start := time.Now()
+	err := s.runTutorial(ctx, firstSteps)
+	if err != nil {
+		return err
 	}
 	s.figures.Noted("getting started: empty cluster to report", "s", time.Since(start).Seconds())
 	if err := s.checkGuideResult(ctx); err != nil {

@@ -29,6 +29,7 @@ func (s *stage) acts() []act {
 		{title: "the state of the node without Mooring is recorded", play: s.recordBaseline},
 		{name: "getting-started", title: "the commands of the tutorials run", play: s.followGuide},
 		{title: "kubectl mooring install adds optional components, then changes nothing", play: s.install},
+		{name: "first-plan", title: "undeclared databases get a login, a plan and an audit", play: s.followFirstPlan, aside: true},
 		{title: "policies make the databases instances, each on a NUMA node", play: s.declare},
 		{name: "restart", title: "a container that is started again begins in its place", play: s.restartInPlace},
 		{title: "what cannot be is said before anything is created", play: s.judge},

@@ -10,9 +10,15 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/lab"
 )
 
-// tutorialBlocks returns the sh blocks of both tutorials, which share one shell. Blocks marked bash are not run.
-func tutorialBlocks(source string) (all []string, err error) {
-	for _, name := range []string{"docs/getting-started.md", "docs/first-experiment.md"} {
+// The pages of one tutorial share a shell.
+var (
+	firstSteps = []string{"docs/getting-started.md", "docs/first-experiment.md"}
+	firstPlan  = []string{"docs/first-plan.md"}
+)
+
+// tutorialBlocks returns the sh blocks of a tutorial. Blocks marked bash are not run.
+func tutorialBlocks(source string, pages []string) (all []string, err error) {
+	for _, name := range pages {
 		page, err := os.ReadFile(filepath.Join(source, name))
 		if err != nil {
 			return nil, err

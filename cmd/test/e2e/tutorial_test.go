@@ -2,6 +2,7 @@ package main
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,10 +47,10 @@ func TestCheckpointRepeatsItsCommandUntilTheTimeout(t *testing.T) {
 }
 
 func TestTutorialsDiagnoseBeforeTheyNeedAPolicy(t *testing.T) {
-	blocks, err := tutorialBlocks("../../..")
+	blocks, err := tutorialBlocks("../../..", slices.Concat(firstSteps, firstPlan))
 	require.NoError(t, err)
 	commands := strings.Join(blocks, "")
-	require.Regexp(t, "(?s)mooring install.*mooring diagnose.*mooring adopt.*mooring login.*mooring query-plan.*kind: DatabasePolicy.*mooring chaos run", commands)
+	require.Regexp(t, "(?s)mooring install.*mooring diagnose.*kind: DatabasePolicy.*mooring chaos run.*mooring adopt.*mooring login.*mooring query-plan", commands)
 	for _, c := range checkpoints {
 		require.Equal(t, 1, strings.Count(commands, c.command), c.command)
 	}

@@ -58,6 +58,7 @@ func clusterVariants() []suite {
 		{"e2e-legacy", variant, "make e2e PROFILE=legacy", 40, withConda, runtime.and(code("agent/node/kubelet"))},
 		{"e2e-docker", variant, "make e2e PROFILE=docker", 40, withConda, runtime},
 		{"e2e-runtime", variant, acts("less-memory,cri,quiet-hours,clock,stays-down"), 25, asRoot, code("agent/system/cri", "agent/resources/resize")},
+		{"e2e-first-plan", variant, acts("first-plan"), 15, asRoot, code("docs/first-plan.md", "cmd/mooringctl/login", "agent/database/grants")},
 		{"e2e-isolation", variant, acts("isolation"), 15, asRoot, code("agent/resources/isolation")},
 		{"e2e-own-cpus", variant, acts("own-cpus -cpus 6"), 15, asRoot, code("agent/node/kubelet")},
 		{"e2e-growth", variant, acts("autoscale,full-node"), 25, asRoot, code("controller/resources/autoscale", "controller/resources/resize")},
