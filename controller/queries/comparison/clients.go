@@ -15,6 +15,8 @@ const (
 	minAbsence = 35 * time.Second
 	// A client is missing after absenceFactor times its longest pause in the earlier period.
 	absenceFactor = 3
+	// longStay tells an application from a job, however long the period is.
+	longStay = 10 * time.Minute
 	// keptTraffic is the share of the calls that shows that others have taken over a client's work.
 	keptTraffic = 0.9
 )
@@ -61,11 +63,20 @@ func (c *comparison) checkClients() {
 		}
 	}
 
+	work := c.missingWork()
+	regularStay := min(c.before.all.timeInUse()/2, longStay)
+
 	var found findings
 	var unexplained []query.MissingClient
 	regulars := 0
 	for _, address := range slices.Sorted(maps.Keys(before)) {
-		if address == state.LoadOther || slices.Contains(c.Addresses, address) || !c.isRegular(before[address]) {
+		if address == state.LoadOther || slices.Contains(c.Addresses, address) || !c.stayedUntilChange(before[address]) {
+			continue
+		}
+
+		// A client that came lately may be a job or an administrator, and counts only if its work is missing too.
+		lately := before[address].Length() < regularStay
+		if lately && work == "" {
 			continue
 		}
 		regulars++
@@ -76,6 +87,10 @@ func (c *comparison) checkClients() {
 		case c.after.measured().Length() < before[address].patience():
 			found.add(query.Unknown, "%s has not connected yet, and has paused for up to %s before",
 				missing.Name(), before[address].longestPause.Round(time.Second))
+		case lately && !missing.Running:
+		case lately:
+			c.report.Clients = append(c.report.Clients, missing)
+			found.add(query.Unknown, "%s no longer connects, and %s: it had come lately, and may have finished", missing.Name(), work)
 		case !missing.Running:
 			unexplained = append(unexplained, missing)
 		case partial:
@@ -88,7 +103,6 @@ func (c *comparison) checkClients() {
 
 	if len(unexplained) > newcomers {
 		c.report.Clients = append(c.report.Clients, unexplained...)
-		work := c.missingWork()
 		if work != "" {
 			found.add(query.Unknown, "%s no longer connects, and %s: it may have ended, or be unable to connect", unexplained[0].Name(), work)
 		}
@@ -120,13 +134,8 @@ func (c *comparison) missingWork() string {
 	return ""
 }
 
-// isRegular tells a client that was connected until the change from a job or an administrator.
-func (c *comparison) isRegular(p *presence) bool {
-	const longEnough = 10 * time.Minute
-
-	measured := c.before.measured()
-	lasted := p.Length() >= max(minAbsence, min(measured.Length()/2, longEnough))
-	return lasted && measured.To.Sub(p.To) <= max(minAbsence, p.longestPause)
+func (c *comparison) stayedUntilChange(p *presence) bool {
+	return p.Length() >= minAbsence && c.before.measured().To.Sub(p.To) <= max(minAbsence, p.longestPause)
 }
 
 // judgeClient returns "as good" for a client that is not missing. after is nil if it has not been seen.

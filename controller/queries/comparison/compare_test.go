@@ -293,7 +293,14 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 		"logins fail":                        {onPrimary(func(l *timelines.Load) { l.FailedConnections = 3 }), "logins or connections"},
 		"a client cannot return":             {onPrimary(func(l *timelines.Load) { l.Clients = l.Clients[:1] }), "deployment/batch .* no longer connects"},
 		"a client with pauses cannot return": {database{primary: batchComesUntil(0)}, "deployment/batch .* no longer connects"},
-		"no client can return":               {onPrimary(func(l *timelines.Load) { *l = timelines.Load{} }), "no longer connects"},
+		"a client cannot return to a database that was idle at first": {database{primary: func(l *timelines.Load, since time.Duration) {
+			if since < -90*time.Second {
+				*l = timelines.Load{}
+			} else if since >= 0 {
+				l.Clients = l.Clients[:1]
+			}
+		}}, "deployment/batch .* no longer connects"},
+		"no client can return": {onPrimary(func(l *timelines.Load) { *l = timelines.Load{} }), "no longer connects"},
 
 		"a replica is gone":                {database{replica: afterwards(func(l *timelines.Load) { l.Down = true })}, "1 of its 2 copies; db-1"},
 		"a replica has stopped":            {database{replica: afterwards(func(l *timelines.Load) { l.CopyFault = "it does not replicate" })}, "replicate"},
@@ -375,7 +382,12 @@ func TestHarmlessChangesAreAsGood(t *testing.T) {
 			primary: afterwards(func(l *timelines.Load) { l.Clients = l.Clients[:1] }), endedClients: true,
 		}},
 		"a client with pauses has returned": {database: database{primary: batchComesUntil(time.Hour), elapsed: 2 * time.Minute}},
-		"the guards hold":                   {database: database{guards: []string{"max-p99=110%", "max-errors=0.1%", "min-rate=90%"}}},
+		"an administrator leaves after the change": {database: database{primary: func(l *timelines.Load, since time.Duration) {
+			if since < -90*time.Second || since >= 0 {
+				l.Clients = l.Clients[:1]
+			}
+		}}},
+		"the guards hold": {database: database{guards: []string{"max-p99=110%", "max-errors=0.1%", "min-rate=90%"}}},
 	})
 }
 
@@ -421,6 +433,13 @@ func TestWithoutEvidenceTheVerdictIsUnknown(t *testing.T) {
 		"a client with pauses has not returned yet": {
 			database{primary: batchComesUntil(0), elapsed: 2 * time.Minute}, "deployment/batch .* has not connected yet",
 		},
+		"a client that came lately is gone with its statement": {database{primary: func(l *timelines.Load, since time.Duration) {
+			l.Statements[2].CPU = millis
+			if since < -90*time.Second || since >= 0 {
+				l.Clients = l.Clients[:1]
+				l.Statements = l.Statements[:2]
+			}
+		}}, "deployment/batch .* no longer runs: it had come lately"},
 		"it becomes slow at the end": {database{primary: func(l *timelines.Load, since time.Duration) {
 			if since >= 280*time.Second {
 				l.Statements[0].CPU *= 3

@@ -247,6 +247,17 @@ func (a *activity) statement(digest string) *usage { return cmp.Or(a.statements[
 
 func (a *activity) seconds() float64 { return a.timed.Seconds() }
 
+// timeInUse omits the slices without calls.
+func (a *activity) timeInUse() time.Duration {
+	var used time.Duration
+	for _, c := range a.total.slices {
+		if c.calls > 0 {
+			used += a.width
+		}
+	}
+	return used
+}
+
 func (a *activity) rate() float64 { return a.total.calls / max(1, a.seconds()) }
 
 // minRate is the calls per second from which a member has clients. Monitoring alone sends fewer.
