@@ -82,3 +82,24 @@ func TestAPlannedExperimentWarnsOnlyAboutLastingProblems(t *testing.T) {
 	require.Equal(t, v1alpha1.ExperimentPending, w.phase("lag"))
 	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionUnknown, "Scheduled", "; warning: "+warning)
 }
+
+func TestPriorityDecidesBetweenExperimentsWithOneStartTime(t *testing.T) {
+	plan := func() *world {
+		w := newWorld(t)
+		for name, priority := range map[string]int32{"low": 0, "high": 5} {
+			w.experiment(waiting(name, priority), tomorrow)
+			require.Equal(t, v1alpha1.ExperimentPending, w.phase(name))
+		}
+		w.after(24 * time.Hour)
+
+		return w
+	}
+
+	w := plan()
+	require.Equal(t, v1alpha1.ExperimentPending, w.phase("low"))
+	require.Equal(t, v1alpha1.ExperimentActive, w.phase("high"))
+
+	w = plan()
+	w.after(30 * time.Second)
+	require.Equal(t, v1alpha1.ExperimentActive, w.phase("low"), "an experiment that is never checked blocks no other")
+}

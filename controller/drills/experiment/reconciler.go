@@ -155,6 +155,12 @@ func (r *Reconciler) start(ctx context.Context, e *v1alpha1.ChaosExperiment) (ti
 	if no := r.term.CheckExperiment(e); no != nil {
 		return 0, r.close(ctx, e, v1alpha1.ExperimentRefused, no)
 	}
+
+	yields, err := r.yieldsAtStartTime(ctx, e)
+	if yields || err != nil {
+		return yieldInterval, err
+	}
+
 	began := r.now()
 	plan, no, err := r.planner.plan(ctx, e)
 	if no == nil && err == nil {
@@ -218,20 +224,6 @@ func (r *Reconciler) rejectOrWait(ctx context.Context, e *v1alpha1.ChaosExperime
 	meta.SetStatusCondition(&after.Status.Conditions, c)
 	// Poll less often as the wait gets longer.
 	return min(max(time.Second, waited/10), maxRequeue, maxWait-waited), r.update(ctx, e, after)
-}
-
-// awaitStartTime keeps an experiment pending until its start time. A problem is only a warning until then, because
-// users may allow experiments shortly before a drill.
-func (r *Reconciler) awaitStartTime(ctx context.Context, e *v1alpha1.ChaosExperiment, at time.Time) (time.Duration, error) {
-	no, err := r.planner.ValidateDeferred(ctx, e)
-	if err != nil {
-		return 0, err
-	}
-	message := "the experiment starts at " + at.Format(time.RFC3339)
-	if no != nil {
-		message += "; warning: " + no.Message
-	}
-	return min(at.Sub(r.now()), time.Minute), r.postpone(ctx, e, "Scheduled", message)
 }
 
 // postpone keeps an experiment pending without a place in the queue.

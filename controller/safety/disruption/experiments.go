@@ -256,11 +256,11 @@ func (ch *Checker) ahead(ctx context.Context, e *v1alpha1.ChaosExperiment) ([]v1
 		return nil, fmt.Errorf("list experiments: %w", err)
 	}
 	first := slices.DeleteFunc(ch.active.withReserved(e, all.Items), func(o v1alpha1.ChaosExperiment) bool {
-		first := queued(&o) && before(&o, e) || claims(&o, e)
+		first := queued(&o) && Precedes(&o, e) || claims(&o, e)
 		return o.UID == e.UID || o.Spec.DryRun || !first || together(&o, e) || ch.term.CheckExperiment(&o) != nil
 	})
 	slices.SortFunc(first, func(a, b v1alpha1.ChaosExperiment) int {
-		if before(&a, &b) {
+		if Precedes(&a, &b) {
 			return -1
 		}
 		return 1
@@ -336,8 +336,8 @@ func claims(o, e *v1alpha1.ChaosExperiment) bool {
 		!lifecycle.Finished(o.Status.Phase) && !o.Spec.Suspend && !o.Spec.Abort && o.DeletionTimestamp == nil
 }
 
-// before reports whether a precedes b in the queue. An experiment that does not exist yet has no creation time.
-func before(a, b *v1alpha1.ChaosExperiment) bool {
+// Precedes reports whether a precedes b in the queue. An experiment that does not exist yet has no creation time.
+func Precedes(a, b *v1alpha1.ChaosExperiment) bool {
 	if a.Spec.Priority != b.Spec.Priority {
 		return a.Spec.Priority > b.Spec.Priority
 	}

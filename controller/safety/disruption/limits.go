@@ -114,7 +114,7 @@ func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperime
 		switch {
 		case o.UID == e.UID:
 		case !lifecycle.Admitted(o):
-			if (waitsForSlot(o) && before(o, e) || claims(o, e)) && ch.term.CheckExperiment(o) == nil {
+			if (waitsForSlot(o) && Precedes(o, e) || claims(o, e)) && ch.term.CheckExperiment(o) == nil {
 				ahead++
 			}
 		default:
