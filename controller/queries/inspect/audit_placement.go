@@ -87,11 +87,14 @@ func notApplicable(c *agentpb.CheckResult, why string) *agentpb.CheckResult {
 func racks(c *cluster) *agentpb.CheckResult {
 	spec := c.inspection()
 	label := inventory.RackLabel(c.policy)
+	cityLabel := cmp.Or(spec.CityLabel, defaultCityLabel)
+	var doubt string
 	out := c.placement("racks", label, "rackLabel", func(copies []inventory.Member) string {
 		if len(copies) == 1 && c.isImportant() {
 			return "has only one copy"
 		}
-		cities := c.placed(copies, cmp.Or(spec.CityLabel, defaultCityLabel))
+		doubt = cmp.Or(doubt, c.partlyLabeled(copies, label, cityLabel, v1alpha1.ZoneLabel))
+		cities := c.placed(copies, cityLabel)
 		for _, city := range slices.Sorted(maps.Keys(cities)) {
 			// Racks in different zones can have the same name.
 			local := cities[city]
@@ -105,7 +108,29 @@ func racks(c *cluster) *agentpb.CheckResult {
 	if c.grade() == v1alpha1.GradeLongTail || !c.isImportant() && (len(c.members) == 1 || unlabeled) {
 		return notApplicable(out, fmt.Sprintf("grade %s needs two racks only if it has copies on nodes with rack labels", c.grade()))
 	}
+
+	if doubt != "" && out.Items == nil {
+		out.Incomplete = true
+		out.Summary = doubt
+		out.Remedy = "label the nodes"
+	}
 	return out
+}
+
+// partlyLabeled describes copies whose racks have the same name, and of which only some have one of the labels that
+// would tell such racks apart. It returns "" if there are none.
+func (c *cluster) partlyLabeled(copies []inventory.Member, rackLabel string, labels ...string) string {
+	byRack := c.placed(copies, rackLabel)
+	for _, rack := range slices.Sorted(maps.Keys(byRack)) {
+		for _, label := range labels {
+			places := c.placed(byRack[rack], label)
+			if places[""] != nil && len(places) > 1 {
+				return fmt.Sprintf("the nodes of %s lack the label %s", podNames(places[""]), label)
+			}
+		}
+	}
+
+	return ""
 }
 
 // cities requires two copies in one city and, for the grade Core, one elsewhere.

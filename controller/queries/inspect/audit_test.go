@@ -173,6 +173,7 @@ func TestPlacementFollowsTheGrade(t *testing.T) {
 		{v1alpha1.GradeCore, "a/1 b/1 c/1", "passed failed"},
 		{v1alpha1.GradeCore, "a/1", "failed failed"},
 		{v1alpha1.GradeCore, "a/1 / b/1", "unknown unknown"},
+		{v1alpha1.GradeCore, "a/1 /1 b/2", "unknown unknown"},
 		{v1alpha1.GradeImportant, "a/1 a/2", "passed passed"},
 		{"", "a/1 a/1", "failed n/a"},
 		{"", "/ /", "n/a n/a"},
