@@ -53,7 +53,7 @@ func cpuResources() []resource {
 			instanceLabels()...),
 			func(r *state.Resources) (float64, bool) { return r.CPUUsage.Seconds(), true }},
 		{counter("mooring_instance_cpu_throttled_seconds_total",
-			"Time the cgroup was throttled by its own or its pod's CPU limit (cpu.stat.local, or else cpu.stat).",
+			"Time the cgroup was throttled by its own or its pod's CPU limit. Before Linux 6.6, that of a pod counts from the start of the agent.",
 			instanceLabels()...),
 			func(r *state.Resources) (float64, bool) { return r.CPUThrottled.Seconds(), true }},
 	}

@@ -54,10 +54,15 @@ func TestThrottlingOfAPodIsReported(t *testing.T) {
 	f.AddInstance(t, "/pod/db", "pg-0").PodUID = "u-1"
 	f.AddInstance(t, "/pod/alone", "alone")
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup/pod/cpu.stat"), "usage_usec 1000\nthrottled_usec 2000000\n")
-	all := f.agent(t).Snapshot().Instances
+	a := f.agent(t)
+	all := a.Snapshot().Instances
 	require.Len(t, all, 2)
 	require.Equal(t, new(2*time.Second), all[0].Resources.PodCPUThrottled)
 	require.Nil(t, all[1].Resources.PodCPUThrottled, "other units share what is above a unit")
+
+	fakenode.Write(t, filepath.Join(f.Root, "cgroup/pod/cpu.stat"), "usage_usec 1000\nthrottled_usec 5000000\n")
+	a.tick(t.Context())
+	require.Equal(t, 3*time.Second, a.Snapshot().Instances[0].Resources.CPUThrottled)
 }
 
 func TestUnreadableKillsOfAPodLeaveTheRest(t *testing.T) {

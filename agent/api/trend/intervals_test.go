@@ -42,19 +42,6 @@ func TestTheActiveProbeIsNotWorkload(t *testing.T) {
 	require.Empty(t, sum.Digests)
 }
 
-func TestThrottlingOfThePodCountsOnce(t *testing.T) {
-	const ms = time.Millisecond
-	// The pod's counter starts with the time of earlier containers, and one reading of it fails.
-	own := []time.Duration{0, 700 * ms, 700 * ms, 1400 * ms, 1500 * ms, 1600 * ms}
-	pod := []*time.Duration{new(time.Hour), new(time.Hour), new(time.Hour + 600*ms), new(time.Hour + 1300*ms), nil, new(2 * time.Hour)}
-	all, _ := ticks(5, func(second int, _ *state.Snapshot, in *state.InstanceStatus) {
-		in.Resources.CPUThrottled, in.Resources.PodCPUThrottled = own[second], pod[second]
-	})
-	for i, want := range []time.Duration{700 * ms, 600 * ms, 700 * ms, 100 * ms, 100 * ms} {
-		require.Equal(t, want, all[i+1].ThrottledTime, "tick %d", i+1)
-	}
-}
-
 func TestRunDelayOfEndedThrottlingIsNotContention(t *testing.T) {
 	for throttled, contended := range map[time.Duration]bool{0: true, 4 * time.Second: false} {
 		all, _ := ticks(1, func(_ int, _ *state.Snapshot, in *state.InstanceStatus) {

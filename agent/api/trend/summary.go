@@ -172,10 +172,6 @@ func Between(old, now *Sample, digests int) Summary {
 	for w := range out.Waits {
 		out.Waits[w] = meter(before.Waits[w], now.Waits[w])
 	}
-	// The kernel often throttles the pod and its container together, so their times do not add up.
-	if own, pod := &out.Waits[Throttled], meter(old.podThrottled, now.podThrottled); own.Known && pod.Known {
-		own.Total = max(own.Total, pod.Total)
-	}
 	// Rescale the sampled waits, unless they are read less often than once per step. In that case, the
 	// whole increase belongs to the step that saw it.
 	if !old.UsageTime.IsZero() && now.Lately != nil && now.Lately.Length > 0 && now.Lately.Length <= out.Length {

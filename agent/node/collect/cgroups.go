@@ -37,6 +37,7 @@ type cgroupReader struct {
 	resources state.Resources
 	polled    cgroup.Poll
 	readAt    time.Time
+	throttled throttledTime
 	// round is the last value of Resources.round at which the instance existed.
 	round uint64
 }
@@ -46,6 +47,7 @@ type cgroupReader struct {
 func (c *cgroupReader) measure(h *host.Host, s *state.InstanceStatus, depth snapshot.Depth, buffer []byte) error {
 	if !sameCgroup(&c.cgroup, &s.Cgroup) {
 		c.close()
+		c.throttled = throttledTime{}
 	}
 	if depth == snapshot.Everything {
 		c.stopPolling()
@@ -72,8 +74,11 @@ func (c *cgroupReader) measure(h *host.Host, s *state.InstanceStatus, depth snap
 	}
 	if err != nil {
 		s.Err = err.Error()
-	} else if s.PodUID != "" && !host.OutsidePodCgroup(&s.Instance) {
-		err = measurePod(c.group, &s.Resources)
+	} else {
+		if s.PodUID != "" && !host.OutsidePodCgroup(&s.Instance) {
+			err = measurePod(c.group, &s.Resources)
+		}
+		c.throttled.combine(&s.Resources)
 	}
 	if err != nil {
 		c.close()
