@@ -6,6 +6,9 @@ type Gateway struct {
 	Backends []Backend `json:"backends,omitempty"`
 	// Waiting is the number of requests in progress in excess of the connections that can serve them.
 	Waiting int `json:"waiting"`
+	// Unused is the number of connections that serve none of the requests in progress. If requests wait nevertheless,
+	// these belong to other pools or to idle sessions.
+	Unused int `json:"-"`
 	// Unaccepted is the number of clients that have been in the listen queue for several seconds.
 	Unaccepted int `json:"unaccepted"`
 }

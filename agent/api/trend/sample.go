@@ -140,9 +140,14 @@ type Gauges struct {
 	Encrypted, RemotePlain int
 	// PoolSize, PoolWaiting and Unaccepted are set for a gateway: see state.Gateway.
 	PoolSize, PoolWaiting, Unaccepted int32
+	// PoolUnused is the part of PoolSize that served no request in any sample.
+	PoolUnused int32
 }
 
-// highest returns the maximum of each field.
+// PoolUsed returns the number of a gateway's connections that may have served requests.
+func (g Gauges) PoolUsed() int32 { return g.PoolSize - g.PoolUnused }
+
+// highest returns the maximum of each field, and of PoolUsed.
 func (g Gauges) highest(o Gauges) Gauges {
 	return Gauges{
 		InFlight: max(g.InFlight, o.InFlight), OpenTransactions: max(g.OpenTransactions, o.OpenTransactions),
@@ -152,6 +157,7 @@ func (g Gauges) highest(o Gauges) Gauges {
 		Encrypted: max(g.Encrypted, o.Encrypted), RemotePlain: max(g.RemotePlain, o.RemotePlain),
 		PoolSize: max(g.PoolSize, o.PoolSize), PoolWaiting: max(g.PoolWaiting, o.PoolWaiting),
 		Unaccepted: max(g.Unaccepted, o.Unaccepted),
+		PoolUnused: max(g.PoolSize, o.PoolSize) - max(g.PoolUsed(), o.PoolUsed()),
 	}
 }
 
@@ -260,9 +266,8 @@ type Sample struct {
 	// Ended is as state.Sessions.RecentlyEnded.
 	Ended state.RecentOutcomes
 
-	activity     Activity
-	supplies     []state.Supply
-	podThrottled Meter
+	activity Activity
+	supplies []state.Supply
 	// ddl counts the successful schema changes. probeDigests is state.Active.Digests.
 	ddl          uint64
 	probeDigests []string
@@ -363,7 +368,8 @@ func gaugesOf(in *state.InstanceStatus) Gauges {
 	}
 	return Gauges{
 		PoolSize: int32(pool.Connections()), PoolWaiting: int32(pool.Waiting), Unaccepted: int32(pool.Unaccepted),
-		InFlight: st.InFlight, OldestInFlight: st.OldestInFlight, Connections: st.Connections,
+		PoolUnused: int32(pool.Unused),
+		InFlight:   st.InFlight, OldestInFlight: st.OldestInFlight, Connections: st.Connections,
 		OpenTransactions: st.OpenTransactions, OldestTransaction: st.OldestTransaction,
 		Blocked: st.Blocked, OldestBlocked: st.OldestBlocked, OldestAtWork: st.OldestAtWork,
 		Encrypted: st.EncryptedConnections, RemotePlain: st.RemotePlainConnections,
@@ -562,9 +568,6 @@ func (s *Sample) resources(in *state.InstanceStatus) {
 	s.CPU = Meter{true, r.CPUUsage}
 	s.OOMKills, s.PodOOMKills = r.OOMKills, r.PodOOMKills
 	s.Waits[Throttled] = Meter{true, r.CPUThrottled}
-	if r.PodCPUThrottled != nil {
-		s.podThrottled = Meter{true, *r.PodCPUThrottled}
-	}
 }
 
 // usage copies the available wait times and I/O latencies into the sample.

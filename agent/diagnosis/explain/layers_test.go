@@ -32,6 +32,19 @@ func TestExhaustedPool(t *testing.T) {
 	require.Equal(t, KindPool, diagnose("pgbouncer", 30, 20, 0)[0], "idle transactions hold the pool")
 }
 
+func TestOneOfSeveralPoolsIsExhausted(t *testing.T) {
+	h := history(6, func(p *trend.Summary) {
+		slower(p, 100)
+		p.InFlight = 20
+		p.PoolSize = 50
+		p.PoolUnused = 48
+		p.PoolWaiting = 18
+	})
+	h.Engine = "pgbouncer"
+
+	require.Equal(t, KindPool, kinds(page(h))[0])
+}
+
 // layerMember runs one digest 10 times a second. Members are linked by the first letter of their names.
 func layerMember(name, engine, digest string, ms time.Duration, backends ...string) Member {
 	calls := &agentpb.CountedCalls{Calls: 600, Busy: durationpb.New(600 * ms * time.Millisecond)}

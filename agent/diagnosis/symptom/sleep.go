@@ -219,7 +219,7 @@ func poolQueue(s *period.Step) float64 {
 	if min(s.PoolSize, s.PoolWaiting) == 0 {
 		return 0
 	}
-	usable := max(0, int(s.PoolSize)-s.OpenTransactions)
+	usable := max(0, int(s.PoolSize)-max(s.OpenTransactions, int(s.PoolUnused)))
 	return s.Load(s.Total.Active()-s.LoadSplit.Queued-s.LoadSplit.Client) - float64(usable)
 }
 

@@ -162,6 +162,9 @@ func FullPool(t *Text, s *symptom.Symptom) {
 	if now.OpenTransactions > 0 {
 		t.openTransactions(now)
 	}
+	if int(now.PoolUnused) > now.OpenTransactions {
+		t.fact("server connections that are idle, but belong to other pools or sessions: %d", now.PoolUnused)
+	}
 	if now.Unaccepted > 0 {
 		t.fact("clients wait in the listen queue, which is not part of any statement's time")
 	}

@@ -29,6 +29,7 @@ const (
 	stateAt, userAt, inodeAt = 1, 64, 68
 	// In tcp_info.
 	unackedAt, roundTripAt, retransmittedAt, deliveredAt = 24, 68, 100, 192
+	lastSentAt, lastReceivedAt                           = 44, 52
 )
 
 // Ends identifies a connection in little memory.
@@ -81,6 +82,7 @@ func parseMessage(m []byte) (Socket, error) {
 		Inode:          uint64(wordAt(m, inodeAt)),
 		Cookie:         uint64(wordAt(m, cookieAt)) | uint64(wordAt(m, cookieAt+unix.SizeofInt))<<32,
 		RoundTrip:      time.Duration(min(wordAt(info, roundTripAt), math.MaxInt32)) * time.Microsecond,
+		Silent:         time.Duration(min(wordAt(info, lastSentAt), wordAt(info, lastReceivedAt))) * time.Millisecond,
 		Unacknowledged: wordAt(info, unackedAt),
 		Retransmitted:  wordAt(info, retransmittedAt),
 		Delivered:      wordAt(info, deliveredAt),

@@ -2,6 +2,7 @@ package proc
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"net"
 	"net/netip"
@@ -9,8 +10,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+	"unsafe"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -72,8 +76,14 @@ func TestDumpsLookupsAndTablesAgree(t *testing.T) {
 		defer n.Close()
 		n.Statistics = true
 		found, dumped := map[uint64]Socket{}, map[uint64]Socket{}
-		require.NoError(t, n.Lookup(ends, func(s Socket) { found[s.Cookie] = s }))
-		require.NoError(t, n.Dump(Established, local.Port(), func(s Socket) { dumped[s.Cookie] = s }))
+		into := func(all map[uint64]Socket) func(Socket) {
+			return func(s Socket) {
+				s.Silent = 0 // it grows between the readings
+				all[s.Cookie] = s
+			}
+		}
+		require.NoError(t, n.Lookup(ends, into(found)))
+		require.NoError(t, n.Dump(Established, local.Port(), into(dumped)))
 		require.Len(t, found, len(accepted)-1)
 		require.Subset(t, dumped, found)
 
@@ -86,6 +96,20 @@ func TestDumpsLookupsAndTablesAgree(t *testing.T) {
 		require.NoError(t, readTables("/proc", os.Getpid(), Listening, func(s Socket) { read = append(read, s) }))
 		require.Contains(t, read, asked)
 	}
+}
+
+func TestSilenceEndsWithDataInEitherDirection(t *testing.T) {
+	var info unix.TCPInfo
+	info.Last_data_sent = 9000
+	info.Last_data_recv = 2000
+	header := unix.NlAttr{Len: unix.NLA_HDRLEN + unix.SizeofTCPInfo, Type: diagInfo}
+	message, err := binary.Append(make([]byte, diagMessageSize), binary.NativeEndian, header)
+	require.NoError(t, err)
+	message = append(message, unsafe.Slice((*byte)(unsafe.Pointer(&info)), unix.SizeofTCPInfo)...)
+
+	s, err := parseMessage(message)
+	require.NoError(t, err)
+	require.Equal(t, 2*time.Second, s.Silent)
 }
 
 func FuzzSockets(f *testing.F) {

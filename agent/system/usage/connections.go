@@ -16,6 +16,7 @@ type socket struct {
 	client        netip.AddrPort
 	port          uint16
 	roundTrip     time.Duration
+	silent        time.Duration
 	unacked       uint32
 	retransmitted uint32
 	// delivered counts acknowledged segments. It is 0 before Linux 4.18.
@@ -29,6 +30,7 @@ func socketOf(s proc.Socket) socket {
 	return socket{
 		cookie: s.Cookie, client: s.Remote, local: s.Local.Addr(), port: s.Local.Port(), inode: uint32(s.Inode),
 		roundTrip: s.RoundTrip, unacked: s.Unacknowledged, retransmitted: s.Retransmitted, delivered: s.Delivered,
+		silent: s.Silent,
 	}
 }
 

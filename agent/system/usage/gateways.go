@@ -13,6 +13,9 @@ import (
 // gatewayInterval gives each step of the history at least one sample of a gateway's pool.
 const gatewayInterval = 4 * time.Second
 
+// clockSlack covers the time between the reading of the requests and the start of a sample.
+const clockSlack = time.Second
+
 // GatewayTracker lists the connections of gateways in the background. The zero value is ready for use.
 type GatewayTracker struct {
 	mu     sync.Mutex
@@ -60,7 +63,7 @@ func (t *GatewayTracker) sample(procRoot, node string, gateways []state.Instance
 		if sockets, err := listGatewaySockets(procRoot, &in.Instance); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 		} else {
-			samples[in.ID] = sockets.sample(node, in, before[in.ID])
+			samples[in.ID] = sockets.sample(node, in, time.Since(began), before[in.ID])
 		}
 	}
 	t.mu.Lock()
@@ -69,15 +72,22 @@ func (t *GatewayTracker) sample(procRoot, node string, gateways []state.Instance
 	t.due = t.due.Add(20 * time.Since(began)) // limits the cost of large gateways to 5% of a CPU
 }
 
-func (g gatewaySockets) sample(node string, in *state.InstanceStatus, before gatewaySample) gatewaySample {
+// sample combines the sockets with an instance's requests, which were counted up to age before them.
+func (g gatewaySockets) sample(node string, in *state.InstanceStatus, age time.Duration, before gatewaySample) gatewaySample {
 	s := gatewaySample{queued: map[uint64]bool{}}
 	s.Backends = g.backends(scope{node, in.NetNS}, in.Ports)
 	if st := in.Statements; st != nil && !in.Engine.Traits().OpaquePool {
 		usable := s.Connections()
-		if in.Engine == state.PgBouncer { // other gateways may start a transaction without a connection
-			usable = max(0, usable-st.IdleTransactions)
+		// The requests of mongos can wait for a change of the topology, which needs no connection.
+		if in.Engine != state.Mongos && st.InFlight > 0 {
+			s.Unused = g.silentBackends(in.Ports, st.OldestInFlight+age+clockSlack)
 		}
-		s.Waiting = max(0, st.InFlight-st.Blocked-usable)
+
+		occupied := s.Unused
+		if in.Engine == state.PgBouncer { // other gateways may start a transaction without a connection
+			occupied = max(occupied, st.IdleTransactions)
+		}
+		s.Waiting = max(0, st.InFlight-st.Blocked-max(0, usable-occupied))
 	}
 	ports := in.ClientPorts()
 	for _, c := range g.tcp {
@@ -89,4 +99,16 @@ func (g gatewaySockets) sample(node string, in *state.InstanceStatus, before gat
 		}
 	}
 	return s
+}
+
+// silentBackends counts the gateway's own TCP connections that have carried no data for some time. A connection
+// cannot be serving a request that has arrived since.
+func (g gatewaySockets) silentBackends(ports []uint16, since time.Duration) (n int) {
+	for _, c := range g.tcp {
+		if g.isBackend(c, ports) && c.silent > since {
+			n++
+		}
+	}
+
+	return n
 }

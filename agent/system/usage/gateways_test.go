@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -50,10 +51,36 @@ func TestGatewayQueues(t *testing.T) {
 		between("10.0.0.1:40001", "10.0.0.2:5432", 1),
 		between("10.0.0.1:9999", "10.0.0.9:50001", 1), between("10.0.0.1:9999", "10.0.0.9:50002", 0),
 	}}
-	first := g.sample("a", in, gatewaySample{})
+	first := g.sample("a", in, 0, gatewaySample{})
 	require.Equal(t, []int{1, 4, 0}, []int{first.Connections(), first.Waiting, first.Unaccepted})
-	require.Equal(t, 1, g.sample("a", in, first).Unaccepted)
+	require.Equal(t, 1, g.sample("a", in, 0, first).Unaccepted)
 
 	in.Engine, in.Statements.IdleTransactions = state.PgBouncer, 1
-	require.Equal(t, 5, g.sample("a", in, first).Waiting, "an idle transaction holds the only connection")
+	require.Equal(t, 5, g.sample("a", in, 0, first).Waiting, "an idle transaction holds the only connection")
+}
+
+func TestIdleConnectionsDoNotHideAQueue(t *testing.T) {
+	g := gatewaySockets{own: map[uint32]bool{1: true}}
+	for _, silent := range []time.Duration{0, time.Minute, time.Minute, time.Minute} {
+		c := between("10.0.0.1:40001", "10.0.0.2:5432", 1)
+		c.silent = silent
+		g.tcp = append(g.tcp, c)
+	}
+
+	for name, c := range map[string]struct {
+		engine      state.Engine
+		oldest, age time.Duration
+		waiting     int
+	}{
+		"other pools are idle":        {engine: state.PgBouncer, oldest: time.Second, waiting: 3},
+		"long statements":             {engine: state.PgBouncer, oldest: time.Minute},
+		"the sockets are listed late": {engine: state.PgBouncer, oldest: time.Second, age: time.Minute},
+		"clients monitor mongos":      {engine: state.Mongos, oldest: time.Second},
+	} {
+		in := &state.InstanceStatus{
+			Instance:   state.Instance{Engine: c.engine},
+			Statements: &state.Statements{InFlight: 4, OldestInFlight: c.oldest},
+		}
+		require.Equal(t, c.waiting, g.sample("a", in, c.age, gatewaySample{}).Waiting, name)
+	}
 }

@@ -118,6 +118,11 @@ func socketInodes(procRoot string, in *state.Instance) (map[uint32]bool, error) 
 	return own, nil
 }
 
+// isBackend reports whether the gateway has opened a connection. ports are those that it listens on.
+func (g gatewaySockets) isBackend(c socket, ports []uint16) bool {
+	return g.own[c.inode] && !slices.Contains(ports, c.port)
+}
+
 // backends groups the connections that the gateway has opened by their address. ports are those that it listens on.
 func (g gatewaySockets) backends(s scope, ports []uint16) (all []state.Backend) {
 	found := map[string]*state.Backend{}
@@ -136,7 +141,7 @@ func (g gatewaySockets) backends(s scope, ports []uint16) (all []state.Backend) 
 		uses[c.localEnd()]++
 	}
 	for _, c := range g.tcp {
-		if !g.own[c.inode] || slices.Contains(ports, c.port) {
+		if !g.isBackend(c, ports) {
 			continue
 		}
 		// Connections to different servers can have the same source port.

@@ -84,16 +84,38 @@ func testPgBouncer(t *testing.T, tree string) {
 	writeFile(t, tree, "users", `"postgres" ""`+"\n")
 	writeFile(t, tree, "pgbouncer.ini", `[databases]
 postgres = host=127.0.0.1 port=%d
+reports = host=127.0.0.1 port=%[1]d dbname=postgres pool_size=30
 [pgbouncer]
 listen_addr = 127.0.0.1
-listen_port = %d
+listen_port = %[2]d
 auth_type = trust
 auth_file = /users
 pool_mode = transaction
 default_pool_size = 2
 `, db.Port, port)
 	pooler := startListener(t, tree, "postgres", port, "pgbouncer", "/pgbouncer.ini")
-	saturate(t, startAgent(t), pooler, db, 20)
+
+	// The idle pool has more connections than the exhausted one has clients.
+	const idle = 25
+	fillPool(t, pooler, "reports", idle)
+	saturate(t, startAgent(t), pooler, db, 20, idle+2)
+}
+
+// fillPool makes a pooler open server connections, which stay idle afterward.
+func fillPool(t *testing.T, pooler *dbserver.Server, database string, connections int) {
+	var open []*pgconn.PgConn
+	for range connections {
+		conn, err := pgconn.Connect(t.Context(),
+			fmt.Sprintf("host=127.0.0.1 port=%d user=postgres dbname=%s sslmode=disable", pooler.Port, database))
+		require.NoError(t, err)
+		require.NoError(t, conn.Exec(t.Context(), "BEGIN").Close())
+		open = append(open, conn)
+	}
+
+	for _, conn := range open {
+		require.NoError(t, conn.Exec(t.Context(), "COMMIT").Close())
+		require.NoError(t, conn.Close(t.Context()))
+	}
 }
 
 func testPgpool(t *testing.T, tree string) {
@@ -124,11 +146,11 @@ pool_passwd = ''
 	in := a.instance(t, pooler)
 	require.Zero(t, in.Traffic.Statements, "administration is not SQL")
 	require.Empty(t, a.records(t, in))
-	saturate(t, a, pooler, db, 4)
+	saturate(t, a, pooler, db, 4, 2)
 }
 
 // saturate runs more clients than a pooler has server connections, and compares their latency with the agent's.
-func saturate(t *testing.T, a *agent, pooler, db *dbserver.Server, clients int) {
+func saturate(t *testing.T, a *agent, pooler, db *dbserver.Server, clients, connections int) {
 	id, dbID := a.await(t, pooler), a.await(t, db)
 	var calls, took atomic.Int64
 	var done atomic.Bool
@@ -156,7 +178,8 @@ func saturate(t *testing.T, a *agent, pooler, db *dbserver.Server, clients int) 
 		})
 	}
 	for _, id := range []string{id, dbID} {
-		awaitExplanation(t, a, id, "the connection pool is exhausted (server connections: 2,", "connected to "+filepath.Base(dbID))
+		awaitExplanation(t, a, id, fmt.Sprintf("the connection pool is exhausted (server connections: %d,", connections),
+			"connected to "+filepath.Base(dbID))
 	}
 	stop()
 	var d digest
