@@ -180,10 +180,11 @@ type Resources struct {
 	CacheBytes *int64 `json:"cacheBytes,omitempty"`
 	// CPUUsage is the CPU time used since the cgroup was made.
 	CPUUsage time.Duration `json:"cpuUsage"`
-	// CPUThrottled is the total time for which the CPU limit throttled the cgroup.
+	// CPUThrottled is the total time for which the CPU limit of the cgroup or its pod throttled it. With
+	// PodCPUThrottled, it counts from the agent's first reading.
 	CPUThrottled time.Duration `json:"cpuThrottled"`
-	// PodCPUThrottled is the same for the pod's cgroup, which the kernel can throttle instead or as well. It is nil
-	// outside Kubernetes, without a CPU limit, and from Linux 6.6, where CPUThrottled includes it.
+	// PodCPUThrottled is the counter of the pod's cgroup, which the kernel can throttle instead or as well. It is nil
+	// outside Kubernetes, without a CPU limit, and from Linux 6.6, where the container's counter includes it.
 	PodCPUThrottled *time.Duration `json:"podCpuThrottled,omitempty"`
 	// MemoryLimitBytes is the memory limit; 0 means none.
 	MemoryLimitBytes int64 `json:"memoryLimitBytes"`
@@ -277,6 +278,8 @@ type InstanceStatus struct {
 	CacheProblem string `json:"cacheProblem,omitempty"`
 	// BackupRunning is true while the agent detects a backup of a declared instance.
 	BackupRunning bool `json:"-"`
+	// DumpConnected is true while mongodump is connected, according to the server's log.
+	DumpConnected bool `json:"-"`
 	// Configured is nil unless the agent can read the files of a declared PostgreSQL server.
 	Configured *Configured `json:"-"`
 	// PlacementErr is the reason why the instance is not placed as its policy specifies, or "".

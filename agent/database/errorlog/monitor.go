@@ -5,6 +5,7 @@ package errorlog
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -42,6 +43,8 @@ type Monitor struct {
 	mu sync.Mutex
 	// unreported is what Report has not taken yet.
 	unreported map[string]state.ErrorLog
+	// dumped has the IDs of the instances to which a dump tool is connected.
+	dumped map[string]bool
 }
 
 type follower struct {
@@ -55,10 +58,13 @@ type follower struct {
 	translated bool
 	// busyFor is the number of further polls for which the log counts as busy.
 	busyFor int
+	// dumpClients are the open connections of dump tools.
+	dumpClients []netip.AddrPort
 }
 
 func (f *follower) advance(r reading) state.ErrorLog {
 	f.position = r.position
+	f.dumpClients = addDumpClients(f.dumpClients, r.dumpClients...)
 	if r.recognized {
 		f.translated = r.translated
 	}
@@ -87,6 +93,7 @@ func (m *Monitor) Update(ctx context.Context, snap *state.Snapshot) {
 		}
 	}
 
+	dumped := map[string]bool{}
 	m.followed, m.polled = make(map[string]*follower, len(snap.Instances)), snap.Time
 	for i := range snap.Instances {
 		in := &snap.Instances[i].Instance
@@ -100,12 +107,18 @@ func (m *Monitor) Update(ctx context.Context, snap *state.Snapshot) {
 		}
 		m.followed[in.ID] = f
 		log := m.poll(t, in, f, snap.Time)
+		f.forgetEndedDumps(m.procRoot)
+		if len(f.dumpClients) > 0 {
+			dumped[in.ID] = true
+		}
+
 		m.mu.Lock()
 		m.unreported[in.ID] = withStatusOf(m.unreported[in.ID].Plus(log), log)
 		m.mu.Unlock()
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.dumped = dumped
 	for id := range m.unreported {
 		if m.followed[id] == nil {
 			delete(m.unreported, id)
@@ -192,6 +205,7 @@ func (m *Monitor) Report(next *state.Snapshot) {
 	defer m.mu.Unlock()
 	for i := range next.Instances {
 		in := &next.Instances[i]
+		in.DumpConnected = m.dumped[in.ID]
 		if log, ok := m.unreported[in.ID]; ok {
 			in.ErrorLog, m.unreported[in.ID] = log, withStatusOf(state.ErrorLog{}, log)
 		} else if tableOf(in.Engine) == nil {

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"net/netip"
 	"os"
 	"path"
 	"strings"
@@ -55,6 +56,8 @@ type reading struct {
 	log state.ErrorLog
 	// bytes is how much was read.
 	bytes int64
+	// dumpClients are the connections that a dump tool has opened.
+	dumpClients []netip.AddrPort
 	// recognized is true if a line had the engine's format, and translated if the last such line was not in English.
 	recognized, translated bool
 }
@@ -173,7 +176,15 @@ func (t *table) count(line []byte, r *reading) {
 		line = line[:min(len(line), runtimePrefix+maxLine)]
 	}
 
-	class, s := t.classify(unwrap(string(line)))
+	text := unwrap(string(line))
+	if t == mongo {
+		client, found := dumpClient(text)
+		if found {
+			r.dumpClients = addDumpClients(r.dumpClients, client)
+		}
+	}
+
+	class, s := t.classify(text)
 	if s != unknown {
 		r.recognized = true
 		r.translated = s == translated

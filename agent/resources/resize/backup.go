@@ -11,8 +11,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 )
 
-// The agent detects backup tools by their processes in the server's pod, and remote ones by their statements. It
-// cannot detect a remote mongodump, which looks like normal reads, or a remote clone, which looks like replication.
+// The agent detects backup tools by their processes in the server's pod, and remote ones by their statements or,
+// for mongodump, by the server's log. It cannot detect a remote clone, which looks like replication.
 
 // backupPrograms lists the process names of backup and dump tools. The kernel keeps 15 bytes of a name.
 var backupPrograms = map[state.Wire][]string{
@@ -47,6 +47,9 @@ func (si *serverInspector) runningBackup(in *state.Instance, own []int) string {
 
 // remoteBackup is runningBackup for a tool outside the pod.
 func (si *serverInspector) remoteBackup(in *state.Instance) string {
+	if si.latestStatus(in).DumpConnected {
+		return "a backup is running (mongodump is connected)"
+	}
 	if in.Engine.Wire() == state.WireMongoDB || si.statements.Digests() == nil {
 		return ""
 	}
@@ -109,12 +112,8 @@ func isBackupStatement(text string) bool {
 // That suggests that a backup which started then is still running. An older request or transaction of
 // another client hides it.
 func (si *serverInspector) openSince(in *state.Instance, ago time.Duration) bool {
-	snap := si.snapshots.Latest()
-	if snap == nil {
-		return false
-	}
-	now, err := snap.Find(in.ID)
-	if err != nil || now.Statements == nil {
+	now := si.latestStatus(in)
+	if now.Statements == nil {
 		return false
 	}
 	for _, age := range []time.Duration{now.Statements.OldestInFlight, now.Statements.OldestTransaction} {
@@ -123,4 +122,19 @@ func (si *serverInspector) openSince(in *state.Instance, ago time.Duration) bool
 		}
 	}
 	return false
+}
+
+// latestStatus returns an instance's last measurements, which are empty if there are none.
+func (si *serverInspector) latestStatus(in *state.Instance) *state.InstanceStatus {
+	snap := si.snapshots.Latest()
+	if snap == nil {
+		return &state.InstanceStatus{}
+	}
+
+	status, err := snap.Find(in.ID)
+	if err != nil {
+		return &state.InstanceStatus{}
+	}
+
+	return status
 }

@@ -86,6 +86,23 @@ func TestRemoteDumpBlocksMemoryShrink(t *testing.T) {
 	})
 }
 
+func TestRemoteMongodumpBlocksMemoryShrink(t *testing.T) {
+	f := newFixture(t)
+	in := f.AddInstance(t, "/db/orders", "orders")
+	in.Engine = state.MongoDB
+	a := f.agent(t)
+	shrink := func(connected bool) error {
+		next := *a.Snapshot()
+		next.Instances = []state.InstanceStatus{{Instance: *in, DumpConnected: connected}}
+		a.snapshots.Publish(&next)
+
+		return shrunk(t, a, 512, Options{DryRun: true, AcceptUnknownCache: true})
+	}
+
+	require.ErrorContains(t, shrink(true), "a backup is running (mongodump is connected)")
+	require.NoError(t, shrink(false))
+}
+
 func TestADumpGoesOnAsLongAsItsStatement(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
