@@ -77,6 +77,7 @@ func (n *node) Disks() map[string]neighbor.DiskCounters {
 		if stack := n.Stack(device); len(stack) == 1 && stack[0] == device {
 			all[device] = neighbor.DiskCounters{
 				Reads: transfers(f[3:]), Writes: transfers(f[7:]), Busy: time.Duration(number(f[12])) * time.Millisecond,
+				AnonymousWriteback: n.host.Cgroups().Version() == 1,
 			}
 		}
 	}

@@ -297,6 +297,25 @@ func TestCausesOtherThanPods(t *testing.T) {
 	}
 }
 
+func TestBufferedWritesAreNotBlamedOnTheHostOnCgroupV1(t *testing.T) {
+	for _, c := range []struct {
+		writes, v1 bool
+		want       state.WaitCauseKind
+	}{
+		{writes: true, v1: true, want: state.CauseUnknown},
+		{writes: true, want: state.CauseHost},
+		{v1: true, want: state.CauseHost},
+	} {
+		s := simulate(state.SharedDisk, 1, func(s *simulation) {
+			s.diskWrites = c.writes
+			s.disk.AnonymousWriteback = c.v1
+		})
+		s.demand[Host] = 1200
+		s.run(30)
+		require.Equal(t, []string{string(c.want)}, s.reported(), "%+v", c)
+	}
+}
+
 func TestHostAndOwnLoadAreReportedTogether(t *testing.T) {
 	s := simulate(state.SharedCPU, 1)
 	s.demand["db"], s.demand[Host] = 600, 700

@@ -54,6 +54,13 @@ type disk struct {
 	slowSteps int
 	// shares is nil until a victim needs it.
 	shares shares
+	// writeLoad is the part of load that writes. unchargedWrites is the part of that in the host's share.
+	writeLoad, unchargedWrites float64
+}
+
+// hostIsProven reports whether the host's share consists mainly of requests that cannot be those of pods.
+func (k *disk) hostIsProven() bool {
+	return !k.counters.AnonymousWriteback || 2*k.unchargedWrites <= k.shares[Host]
 }
 
 func (k *disk) update(now DiskCounters, elapsed time.Duration) {
@@ -61,6 +68,7 @@ func (k *disk) update(now DiskCounters, elapsed time.Duration) {
 	read, written := now.Reads.minus(was.Reads), now.Writes.minus(was.Writes)
 	k.counters, k.shares = now, nil
 	k.depth, k.load = (read.Seconds+written.Seconds)/seconds, (read.cost()+written.cost())/seconds
+	k.writeLoad = written.cost() / seconds
 	// Reads and writes differ too much for one mean, so the direction that takes more time stands for the disk.
 	main := read
 
@@ -136,6 +144,9 @@ func (d *Detector) judgeDisk(v *victim) {
 			v.explain(d.now, state.CauseUnknown, k.String()+", but the kernel counts no requests of pods")
 		default:
 			s.behind = k.shares.scaled(s.wait)
+			if !k.hostIsProven() {
+				s.anonymous = s.behind[Host]
+			}
 		}
 	}
 	d.attribute(v, s, func(sum sample, percent float64) string {
@@ -185,6 +196,7 @@ func (d *Detector) diskShares(device string, rates map[string]Usage) shares {
 	k := d.disks[device]
 	if k.shares == nil {
 		k.shares = shares{}
+		k.unchargedWrites = k.writeLoad
 		for uid, usage := range rates {
 			var read, written float64
 			for m, rate := range usage {
@@ -197,6 +209,7 @@ func (d *Detector) diskShares(device string, rates map[string]Usage) shares {
 				}
 			}
 			k.shares[uid] = read + written
+			k.unchargedWrites -= written
 		}
 		k.shares[Host] = max(0, k.load-k.shares.total())
 	}

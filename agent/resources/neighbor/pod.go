@@ -48,6 +48,8 @@ const Host = ""
 type DiskCounters struct {
 	Reads, Writes Transfers
 	Busy          time.Duration
+	// AnonymousWriteback is true on cgroup v1, which charges the writeback of buffered writes to no pod.
+	AnonymousWriteback bool `json:",omitempty"`
 }
 
 // Transfers counts the requests of one direction, and the sum of their durations.

@@ -37,6 +37,8 @@ type simulation struct {
 	samplerErr        error
 	sharedWrites      bool
 	noRefaults        bool
+	// diskWrites makes the disk count its requests as writes.
+	diskWrites bool
 	// pooled leaves the statements without wait classes.
 	pooled bool
 	// beforeRead makes the wait for a CPU invisible in the statements.
@@ -177,8 +179,12 @@ func (s *simulation) serve(rates shares) {
 	case state.SharedNetwork:
 		db.RoundTrip = wait
 	case state.SharedDisk:
-		s.disk.Reads.Requests += rates.total()
-		s.disk.Reads.Seconds += rates.total() * wait.Seconds()
+		transfers := &s.disk.Reads
+		if s.diskWrites {
+			transfers = &s.disk.Writes
+		}
+		transfers.Requests += rates.total()
+		transfers.Seconds += rates.total() * wait.Seconds()
 		fallthrough
 	default:
 		spent.Disk += time.Duration(s.pages) * wait

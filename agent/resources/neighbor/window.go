@@ -2,6 +2,7 @@ package neighbor
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -49,6 +50,8 @@ type sample struct {
 	spent, base, wait float64
 	// behind divides the wait. It is empty without contention.
 	behind shares
+	// anonymous is the part of the host's share that can also be the buffered writes of pods.
+	anonymous float64
 	// bad is true if the wait behind other pods is material.
 	bad bool
 }
@@ -78,6 +81,7 @@ func (w window) sum() sample {
 		sum.spent += s.spent
 		sum.base += s.base
 		sum.wait += s.wait
+		sum.anonymous += s.anonymous
 		for uid, wait := range s.behind {
 			sum.behind[uid] += wait
 		}
@@ -156,7 +160,13 @@ func (d *Detector) attribute(v *victim, s sample, describe func(sum sample, perc
 		return
 	}
 	for uid, kind := range map[string]state.WaitCauseKind{Host: state.CauseHost, v.Pod: state.CauseOwnLoad} {
-		if wait := sum.behind[uid]; sum.material(wait) && wait >= majorPart*total {
+		wait := sum.behind[uid]
+		switch {
+		case !sum.material(wait) || wait < majorPart*total:
+		case uid == Host && 2*sum.anonymous > wait:
+			v.explain(d.now, state.CauseUnknown, fmt.Sprintf("%.0f%% of the disk's work is charged to no pod, and is mostly "+
+				"writes; cgroup v1 does not show whether buffered writes come from this database, another pod or the host", 100*wait/total))
+		default:
 			v.explain(d.now, kind, describe(sum, 100*wait/total))
 		}
 	}
