@@ -67,7 +67,7 @@ func TestAFindingStartsEscalatesAndEndsOnce(t *testing.T) {
 		n.run(t, time.Minute, throttled)
 		n.run(t, time.Minute, 0)
 	}
-	n.run(t, retention, 0)
+	n.run(t, Retention, 0)
 	require.Equal(t, []string{"unknown", "none", "cpu-throttled warning", "cpu-throttled critical", "ended", "none"}, n.changes)
 }
 

@@ -177,7 +177,7 @@ func (e episodes) expire(now time.Time) (kept episodes) {
 				in.Until = in.Latest
 			}
 		}
-		if in.Until.IsZero() || now.Sub(in.Seen) < retention && len(e)-i <= maxRecent {
+		if in.Until.IsZero() || now.Sub(in.Seen) < Retention && len(e)-i <= maxRecent {
 			kept = append(kept, in)
 		}
 	}

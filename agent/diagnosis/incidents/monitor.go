@@ -32,7 +32,9 @@ type Monitor struct {
 	schedules     map[string]*schedule
 	evidence      map[string]*explain.Evidence
 	interruptions sync.Map
-	latest        atomic.Pointer[map[string]*state.Diagnosis]
+	// earlier has the last finding of each kind from before an interruption, by key.
+	earlier sync.Map
+	latest  atomic.Pointer[map[string]*state.Diagnosis]
 	// incidents is by trend.Identity.Key.
 	incidents atomic.Pointer[map[string]episodes]
 }
@@ -78,6 +80,7 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 		}
 		if conclusive || !t.empty() {
 			latest[in.ID] = t.diagnosis(evidence[in.ID].At(now))
+			m.addEarlier(latest[in.ID], trend.KeyOf(&in.Instance), t.rules, now)
 		}
 	}
 	m.schedules, m.evidence = schedules, evidence

@@ -1,9 +1,12 @@
 package incidents
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 )
@@ -26,10 +29,53 @@ type interruption struct {
 	active []Incident
 }
 
-// Resume takes the incidents that were active when the previous agent stopped. Each continues if the first
+// CanContinueAt reports whether a stored incident was still active shortly before an agent's first measurements.
+func (in Incident) CanContinueAt(first time.Time) bool {
+	return in.Until.IsZero() && first.Sub(in.Seen) < MaxInterruption
+}
+
+// Resume takes the previous agent's incidents of the last Retention. One that was active continues if the first
 // measurements show its problem again.
-func (m *Monitor) Resume(x trend.Identity, active []Incident) {
+func (m *Monitor) Resume(x trend.Identity, recent []Incident) {
+	var active []Incident
+	ended := map[string]state.Finding{}
+	for _, in := range recent {
+		if in.CanContinueAt(x.First) {
+			active = append(active, in)
+		}
+
+		until := in.Interrupted().Until
+		if until.After(ended[in.Kind].Until) {
+			ended[in.Kind] = state.Finding{
+				Kind: in.Kind, Severity: in.Severity.String(), Title: in.plain.Title, Digest: in.Digest,
+				Since: in.Since, Recovered: until, Until: until,
+			}
+		}
+	}
+
 	m.interruptions.Store(x.Key, interruption{x.First, active})
+	if len(ended) > 0 {
+		m.earlier.Store(x.Key, ended)
+	}
+}
+
+// addEarlier completes a diagnosis with the findings that ended under the previous agent. Like tracker.setRules, it
+// omits the kinds that the policy adjusts.
+func (m *Monitor) addEarlier(d *state.Diagnosis, key string, rules state.FindingRules, now time.Time) {
+	stored, found := m.earlier.Load(key)
+	if !found {
+		return
+	}
+
+	for kind, f := range stored.(map[string]state.Finding) {
+		known := slices.ContainsFunc(d.Findings, func(own state.Finding) bool { return own.Kind == kind })
+		adjusted := slices.ContainsFunc(rules.List(), func(r state.FindingRule) bool { return r.Kind == kind })
+		if !known && !adjusted && now.Sub(f.Until) < Retention {
+			d.Findings = append(d.Findings, f)
+		}
+	}
+
+	slices.SortFunc(d.Findings, func(a, b state.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
 }
 
 // interruptionOf returns the zero value once the restored steps have left the window of the diagnosis.
@@ -43,6 +89,13 @@ func (m *Monitor) expireInterruptions(now time.Time) {
 	for key, gap := range m.interruptions.Range {
 		if now.Sub(gap.(interruption).end).Abs() > MaxInterruption {
 			m.interruptions.Delete(key)
+		}
+	}
+
+	for key, stored := range m.earlier.Range {
+		ended := slices.Collect(maps.Values(stored.(map[string]state.Finding)))
+		if !slices.ContainsFunc(ended, func(f state.Finding) bool { return now.Sub(f.Until) < Retention }) {
+			m.earlier.Delete(key)
 		}
 	}
 }

@@ -11,11 +11,12 @@ import (
 )
 
 const (
-	// A finding ends when it has been absent for endDelay. If it returns within retention, it is probably
+	// A finding ends when it has been absent for endDelay. If it returns within Retention, it is probably
 	// periodic, and recurringEndDelay applies.
 	endDelay          = 2 * time.Minute
 	recurringEndDelay = 15 * time.Minute
-	retention         = time.Hour
+	// Retention is also how long a finding is reported after its end.
+	Retention = time.Hour
 	// A critical finding that has been only a warning for easeDelay becomes one, so that its alert ends.
 	easeDelay = 5 * time.Minute
 )
@@ -119,7 +120,7 @@ func (t *tracker) setRules(rules state.FindingRules) {
 func (t *tracker) expire(now time.Time) {
 	maps.DeleteFunc(t.silenced, func(_ string, seen time.Time) bool { return now.Sub(seen) >= endDelay })
 	for kind, x := range t.byKind {
-		if absent := now.Sub(x.lastSeen); absent >= retention {
+		if absent := now.Sub(x.lastSeen); absent >= Retention {
 			delete(t.byKind, kind)
 		} else if absent >= x.endDelay {
 			x.Until = x.lastSeen

@@ -44,12 +44,12 @@ func (w *writer) restore(inMemory []trend.Identity) (err error) {
 	for _, x := range inMemory {
 		r := known[stayOf(x)]
 		if r == nil {
-			active, readErr := w.activeIncidents(x)
+			recent, readErr := w.recentIncidents(x)
 			err = cmp.Or(err, readErr)
 			if w.cfg.Resume != nil {
-				w.cfg.Resume(x, active)
+				w.cfg.Resume(x, recent)
 			}
-			r = &restoration{hasIncident: len(active) > 0}
+			r = &restoration{hasIncident: slices.ContainsFunc(recent, func(in incidents.Incident) bool { return in.CanContinueAt(x.First) })}
 			r.baseline, readErr = w.resumeBaseline(x)
 			err = cmp.Or(err, readErr)
 		}
@@ -92,14 +92,14 @@ func (a *Archive) restoreBaseline(x trend.Identity) error {
 	return nil
 }
 
-// activeIncidents returns the incidents that had not ended when the previous agent stopped.
-func (a *Archive) activeIncidents(x trend.Identity) (_ []incidents.Incident, err error) {
-	dir, from := a.disk.dirOf(x.Key), x.First.Add(-incidents.MaxInterruption)
+// recentIncidents returns the incidents that the previous agent would still report.
+func (a *Archive) recentIncidents(x trend.Identity) (_ []incidents.Incident, err error) {
+	dir, from := a.disk.dirOf(x.Key), x.First.Add(-incidents.Retention)
 	byID := map[string]incidents.Incident{}
 	for _, f := range slices.Compact([]file{fileAt(dir, incidentsFile, from), fileAt(dir, incidentsFile, x.First)}) {
 		err = cmp.Or(err, a.disk.read(f, eachIncident(func(in incidents.Incident) {
 			delete(byID, in.ID())
-			if in.Until.IsZero() && in.Seen.After(from) && !in.Seen.After(x.First) {
+			if in.Seen.After(from) && !in.Seen.After(x.First) {
 				byID[in.ID()] = in.Stored(in)
 			}
 		})))

@@ -80,7 +80,8 @@ func TestARestartRepeatsNoIncident(t *testing.T) {
 	n := outage(t, t.TempDir(), time.Minute)
 	n.restart()
 	n.run(time.Minute)
-	require.Empty(t, n.findings())
+	require.Len(t, n.findings(), 1)
+	require.NotZero(t, n.findings()[0].Until, "it ended before the restart")
 	n.requireOutage()
 }
 
@@ -92,6 +93,26 @@ func (n *node) requireProfile() {
 	require.WithinDuration(n.t, night, h.Days[0].From, 0)
 	require.InDelta(n.t, n.read().covered(), h.Days[0].Observed, float64(time.Minute))
 	require.EqualValues(n.t, 10*h.Days[0].Observed.Seconds(), h.Days[0].Digests[0].Calls)
+}
+
+func TestARestartKeepsTheFindingsOfTheLastHour(t *testing.T) {
+	n := newNode(t, t.TempDir())
+	n.run(3 * time.Minute)
+	n.block(time.Minute, "payroll", 5)
+	n.run(20 * time.Minute)
+	before := n.findings()
+	require.Len(t, before, 1)
+
+	n.restart()
+	n.run(2 * time.Minute)
+
+	after := n.findings()
+	require.Len(t, after, 1)
+	require.Equal(t, before[0].Kind, after[0].Kind)
+	require.WithinDuration(t, before[0].Until, after[0].Until, time.Minute)
+
+	n.run(40 * time.Minute)
+	require.Empty(t, n.findings())
 }
 
 func TestARestartKeepsTheBaseline(t *testing.T) {
