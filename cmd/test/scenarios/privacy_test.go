@@ -39,7 +39,10 @@ func textsNeedAToken(b *testbed.Bed) {
 	db.Query("CREATE TABLE executive_bonus (amount int)")
 	db.Pgbench("SELECT amount FROM executive_bonus", "-R 5 -C")
 
-	address := startPrometheus(b, shippedScrapeJobs(b))
+	port, err := rig.FreePort()
+	require.NoError(b.T, err)
+	address := fmt.Sprint("127.0.0.1:", port)
+	startPrometheus(b, address, shippedScrapeJobs(b))
 	query := func(expression string) string {
 		reply, _ := rig.Get(b.T.Context(), "http://"+address+"/api/v1/query?query="+url.QueryEscape(expression))
 		return reply
@@ -86,19 +89,15 @@ func shippedScrapeJobs(b *testbed.Bed) string {
 			target, endpoint.Scheme, token, endpoint.TLSConfig.ServerName, caFile)
 }
 
-func startPrometheus(b *testbed.Bed, jobs string) (address string) {
+func startPrometheus(b *testbed.Bed, address, jobs string) *rig.Process {
 	config := filepath.Join(b.Dir, "prometheus.yaml")
 	require.NoError(b.T, os.WriteFile(config, []byte("global: {scrape_interval: 5s}\nscrape_configs:\n"+jobs), 0o600))
-
-	port, err := rig.FreePort()
-	require.NoError(b.T, err)
-	address = fmt.Sprint("127.0.0.1:", port)
 
 	prometheus, err := b.API.Start("prometheus", exec.Command(rig.Cached("control/usr/bin/prometheus"), "--config.file="+config,
 		"--storage.tsdb.path="+filepath.Join(b.Dir, "tsdb"), "--web.listen-address="+address))
 	require.NoError(b.T, err)
 	b.T.Cleanup(func() { assert.NoError(b.T, prometheus.Kill()) })
-	return address
+	return prometheus
 }
 
 // policiesKeepPrivacyAndAudit hides the texts with one policy, and then adds a second that sets something else.
