@@ -1665,6 +1665,48 @@ spec:
                           maxLength: 1024
                           type: string
                       type: object
+                    logVolume:
+                      description: logVolume describes the volume of the transaction
+                        log, if that is not the data volume.
+                      properties:
+                        current:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: current is the current size, if it is known.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        evidence:
+                          description: evidence describes the measurement or the setting
+                            behind the wanted size.
+                          maxLength: 1024
+                          type: string
+                        message:
+                          description: message describes the obstacle.
+                          maxLength: 1024
+                          type: string
+                        obstacle:
+                          description: obstacle classifies what prevents or delays
+                            the change, such as AtMaximum or ExceedsQuota.
+                          type: string
+                        reason:
+                          description: reason classifies the evidence, such as Throttled,
+                            Schedule or LockWaits.
+                          type: string
+                        wanted:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: wanted is the size that the evidence and the
+                            bounds call for.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        warning:
+                          description: warning says that the template should be raised,
+                            or that the node has not reserved the size.
+                          maxLength: 1024
+                          type: string
+                      type: object
                     memory:
                       description: memory describes the memory limit.
                       properties:
@@ -2325,6 +2367,10 @@ spec:
                       type: object
                     dataDirectory:
                       description: dataDirectory is the data directory of that server.
+                      type: string
+                    logDirectory:
+                      description: logDirectory is the log directory of that server,
+                        if it is on a volume of its own.
                       type: string
                     memory:
                       description: memory is the desired memory limit.

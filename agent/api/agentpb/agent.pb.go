@@ -5547,10 +5547,12 @@ type Volume struct {
 	// full_in is absent if usage does not grow, or the space lasts for more than a year.
 	FullIn    *durationpb.Duration `protobuf:"bytes,5,opt,name=full_in,json=fullIn,proto3" json:"full_in,omitempty"`
 	UsedBytes int64                `protobuf:"varint,6,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
-	// path is the directory in the instance's container.
+	// path is the directory in the instance's container, or its target if it is a symbolic link.
 	Path string `protobuf:"bytes,7,opt,name=path,proto3" json:"path,omitempty"`
 	// device and size_bytes identify the file system on its node.
-	Device        uint64 `protobuf:"varint,8,opt,name=device,proto3" json:"device,omitempty"`
+	Device uint64 `protobuf:"varint,8,opt,name=device,proto3" json:"device,omitempty"`
+	// demand is the size that the file system needs.
+	Demand        *Demand `protobuf:"bytes,9,opt,name=demand,proto3" json:"demand,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5639,6 +5641,13 @@ func (x *Volume) GetDevice() uint64 {
 		return x.Device
 	}
 	return 0
+}
+
+func (x *Volume) GetDemand() *Demand {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
 }
 
 // TLSText reports whether the agent reads the text inside an instance's TLS connections.
@@ -15031,7 +15040,7 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"call_share\x18\x04 \x01(\x02R\tcallShare\x125\n" +
 	"\x17copies_calls_per_second\x18\x05 \x01(\x02R\x14copiesCallsPerSecond\x12%\n" +
-	"\x0eformer_primary\x18\x14 \x01(\fR\rformerPrimary\"\xa4\x02\n" +
+	"\x0eformer_primary\x18\x14 \x01(\fR\rformerPrimary\"\xd6\x02\n" +
 	"\x06Volume\x12\x1c\n" +
 	"\tdirectory\x18\x01 \x01(\tR\tdirectory\x12\x1d\n" +
 	"\n" +
@@ -15042,7 +15051,8 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"used_bytes\x18\x06 \x01(\x03R\tusedBytes\x12\x12\n" +
 	"\x04path\x18\a \x01(\tR\x04path\x12\x16\n" +
-	"\x06device\x18\b \x01(\x04R\x06device\"\x82\x01\n" +
+	"\x06device\x18\b \x01(\x04R\x06device\x120\n" +
+	"\x06demand\x18\t \x01(\v2\x18.mooring.agent.v1.DemandR\x06demand\"\x82\x01\n" +
 	"\aTLSText\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x16\n" +
 	"\x06detail\x18\x02 \x01(\tR\x06detail\x12\x14\n" +
@@ -16265,258 +16275,259 @@ var file_agent_proto_depIdxs = []int32{
 	56,  // 122: mooring.agent.v1.ShardComparison.median:type_name -> mooring.agent.v1.ShardLoad
 	174, // 123: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
 	174, // 124: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
-	174, // 125: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	174, // 126: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
-	67,  // 127: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
-	66,  // 128: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
-	61,  // 129: mooring.agent.v1.Active.durability:type_name -> mooring.agent.v1.Durability
-	62,  // 130: mooring.agent.v1.Durability.standbys:type_name -> mooring.agent.v1.Standby
-	65,  // 131: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
-	175, // 132: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	174, // 133: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	161, // 134: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	174, // 135: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	174, // 136: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	156, // 137: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
-	69,  // 138: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	174, // 139: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	174, // 140: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	174, // 141: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	174, // 142: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	174, // 143: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	174, // 144: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	174, // 145: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	174, // 146: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	174, // 147: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	162, // 148: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
-	71,  // 149: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	174, // 150: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	174, // 151: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
-	70,  // 152: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	175, // 153: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
-	71,  // 154: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
-	69,  // 155: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	174, // 156: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
-	175, // 157: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
-	81,  // 158: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
-	82,  // 159: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
-	84,  // 160: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
-	174, // 161: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
-	79,  // 162: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	174, // 163: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
-	80,  // 164: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
-	174, // 165: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
-	174, // 166: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
-	175, // 167: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
-	83,  // 168: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
-	81,  // 169: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
-	175, // 170: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	174, // 171: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	174, // 172: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	174, // 173: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
-	69,  // 174: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	175, // 175: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	163, // 176: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
-	174, // 177: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	174, // 178: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	164, // 179: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	174, // 180: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	165, // 181: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	175, // 182: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	175, // 183: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	175, // 184: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	175, // 185: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	174, // 186: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
-	93,  // 187: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	166, // 188: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	175, // 189: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
-	94,  // 190: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
-	97,  // 191: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
-	101, // 192: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	174, // 193: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	174, // 194: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
-	103, // 195: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	167, // 196: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	174, // 197: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	168, // 198: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
-	104, // 199: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
-	104, // 200: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
-	105, // 201: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
-	100, // 202: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	156, // 203: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
-	70,  // 204: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
-	98,  // 205: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
-	79,  // 206: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
-	175, // 207: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
-	174, // 208: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
-	174, // 209: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
-	99,  // 210: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
-	174, // 211: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
-	174, // 212: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
-	174, // 213: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	169, // 214: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	174, // 215: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
-	102, // 216: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	69,  // 217: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 218: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	170, // 219: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
-	101, // 220: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	174, // 221: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
-	102, // 222: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	174, // 223: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	174, // 224: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	175, // 225: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	175, // 226: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	174, // 227: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
-	108, // 228: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
-	125, // 229: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
-	112, // 230: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
-	175, // 231: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	175, // 232: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
-	82,  // 233: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
-	109, // 234: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
-	110, // 235: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
-	175, // 236: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
-	108, // 237: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
-	112, // 238: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
-	174, // 239: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
-	115, // 240: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
-	174, // 241: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
-	175, // 242: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
-	175, // 243: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
-	117, // 244: mooring.agent.v1.DiagnoseRequest.timeline:type_name -> mooring.agent.v1.TimelineRequest
-	151, // 245: mooring.agent.v1.Timeline.steps:type_name -> mooring.agent.v1.HistoryStep
-	103, // 246: mooring.agent.v1.Timeline.statements:type_name -> mooring.agent.v1.CountedDigest
-	125, // 247: mooring.agent.v1.Timeline.changes:type_name -> mooring.agent.v1.RecordedChange
-	120, // 248: mooring.agent.v1.StepDetail.total:type_name -> mooring.agent.v1.StepCost
-	120, // 249: mooring.agent.v1.StepDetail.statements:type_name -> mooring.agent.v1.StepCost
-	107, // 250: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
-	151, // 251: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	127, // 252: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
-	96,  // 253: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
-	96,  // 254: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
-	123, // 255: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
-	84,  // 256: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
-	122, // 257: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
-	79,  // 258: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	74,  // 259: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
-	118, // 260: mooring.agent.v1.DiagnoseReply.timeline:type_name -> mooring.agent.v1.Timeline
-	174, // 261: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
-	174, // 262: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
-	124, // 263: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
-	175, // 264: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
-	108, // 265: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
-	82,  // 266: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
-	175, // 267: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
-	175, // 268: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
-	175, // 269: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
-	174, // 270: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
-	69,  // 271: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 272: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
-	174, // 273: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
-	175, // 274: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	130, // 275: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	131, // 276: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	134, // 277: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	174, // 278: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	175, // 279: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	175, // 280: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	139, // 281: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	138, // 282: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	137, // 283: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	175, // 284: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	175, // 285: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	174, // 286: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
-	174, // 287: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
-	101, // 288: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
-	103, // 289: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
-	144, // 290: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
-	147, // 291: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
-	147, // 292: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
-	174, // 293: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
-	174, // 294: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
-	108, // 295: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
-	146, // 296: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
-	174, // 297: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
-	174, // 298: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
-	174, // 299: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
-	175, // 300: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	151, // 301: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	108, // 302: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	150, // 303: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	60,  // 304: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	143, // 305: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
-	64,  // 306: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
-	149, // 307: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
-	175, // 308: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	175, // 309: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	175, // 310: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	174, // 311: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	174, // 312: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	174, // 313: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	171, // 314: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	174, // 315: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	172, // 316: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	105, // 317: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	156, // 318: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	152, // 319: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	174, // 320: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	69,  // 321: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 322: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	174, // 323: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
-	119, // 324: mooring.agent.v1.HistoryStep.detail:type_name -> mooring.agent.v1.StepDetail
-	174, // 325: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	153, // 326: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	174, // 327: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	173, // 328: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	26,  // 329: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
-	57,  // 330: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
-	174, // 331: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	174, // 332: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	174, // 333: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	1,   // 334: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	37,  // 335: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	38,  // 336: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	39,  // 337: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	95,  // 338: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	106, // 339: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	77,  // 340: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
-	128, // 341: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	132, // 342: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	135, // 343: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	142, // 344: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	116, // 345: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
-	85,  // 346: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	178, // 347: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
-	140, // 348: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	154, // 349: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	4,   // 350: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
-	179, // 351: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
-	54,  // 352: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
-	18,  // 353: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	41,  // 354: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	41,  // 355: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	40,  // 356: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	96,  // 357: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	107, // 358: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	78,  // 359: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	129, // 360: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	133, // 361: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	136, // 362: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	148, // 363: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	121, // 364: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	86,  // 365: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	180, // 366: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
-	141, // 367: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	155, // 368: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	5,   // 369: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
-	181, // 370: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
-	55,  // 371: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
-	353, // [353:372] is the sub-list for method output_type
-	334, // [334:353] is the sub-list for method input_type
-	334, // [334:334] is the sub-list for extension type_name
-	334, // [334:334] is the sub-list for extension extendee
-	0,   // [0:334] is the sub-list for field type_name
+	35,  // 125: mooring.agent.v1.Volume.demand:type_name -> mooring.agent.v1.Demand
+	174, // 126: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	174, // 127: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	67,  // 128: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
+	66,  // 129: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
+	61,  // 130: mooring.agent.v1.Active.durability:type_name -> mooring.agent.v1.Durability
+	62,  // 131: mooring.agent.v1.Durability.standbys:type_name -> mooring.agent.v1.Standby
+	65,  // 132: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
+	175, // 133: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	174, // 134: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	161, // 135: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	174, // 136: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	174, // 137: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	156, // 138: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	69,  // 139: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
+	174, // 140: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	174, // 141: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	174, // 142: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	174, // 143: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	174, // 144: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	174, // 145: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	174, // 146: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	174, // 147: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	174, // 148: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	162, // 149: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	71,  // 150: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
+	174, // 151: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	174, // 152: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	70,  // 153: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
+	175, // 154: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	71,  // 155: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
+	69,  // 156: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
+	174, // 157: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	175, // 158: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	81,  // 159: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
+	82,  // 160: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
+	84,  // 161: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
+	174, // 162: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	79,  // 163: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	174, // 164: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
+	80,  // 165: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
+	174, // 166: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	174, // 167: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	175, // 168: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	83,  // 169: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
+	81,  // 170: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
+	175, // 171: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	174, // 172: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	174, // 173: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	174, // 174: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	69,  // 175: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
+	175, // 176: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	163, // 177: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
+	174, // 178: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	174, // 179: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	164, // 180: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	174, // 181: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	165, // 182: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	175, // 183: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	175, // 184: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	175, // 185: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	175, // 186: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	174, // 187: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	93,  // 188: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
+	166, // 189: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	175, // 190: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	94,  // 191: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
+	97,  // 192: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
+	101, // 193: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
+	174, // 194: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	174, // 195: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	103, // 196: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
+	167, // 197: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	174, // 198: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	168, // 199: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	104, // 200: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
+	104, // 201: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
+	105, // 202: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
+	100, // 203: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
+	156, // 204: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	70,  // 205: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
+	98,  // 206: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
+	79,  // 207: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
+	175, // 208: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
+	174, // 209: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
+	174, // 210: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
+	99,  // 211: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
+	174, // 212: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
+	174, // 213: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
+	174, // 214: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	169, // 215: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	174, // 216: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	102, // 217: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	69,  // 218: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 219: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
+	170, // 220: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	101, // 221: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
+	174, // 222: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	102, // 223: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
+	174, // 224: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	174, // 225: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	175, // 226: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	175, // 227: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	174, // 228: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	108, // 229: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
+	125, // 230: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
+	112, // 231: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
+	175, // 232: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	175, // 233: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	82,  // 234: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
+	109, // 235: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
+	110, // 236: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
+	175, // 237: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
+	108, // 238: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
+	112, // 239: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
+	174, // 240: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	115, // 241: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
+	174, // 242: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	175, // 243: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	175, // 244: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
+	117, // 245: mooring.agent.v1.DiagnoseRequest.timeline:type_name -> mooring.agent.v1.TimelineRequest
+	151, // 246: mooring.agent.v1.Timeline.steps:type_name -> mooring.agent.v1.HistoryStep
+	103, // 247: mooring.agent.v1.Timeline.statements:type_name -> mooring.agent.v1.CountedDigest
+	125, // 248: mooring.agent.v1.Timeline.changes:type_name -> mooring.agent.v1.RecordedChange
+	120, // 249: mooring.agent.v1.StepDetail.total:type_name -> mooring.agent.v1.StepCost
+	120, // 250: mooring.agent.v1.StepDetail.statements:type_name -> mooring.agent.v1.StepCost
+	107, // 251: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	151, // 252: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	127, // 253: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	96,  // 254: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	96,  // 255: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
+	123, // 256: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
+	84,  // 257: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
+	122, // 258: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
+	79,  // 259: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	74,  // 260: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
+	118, // 261: mooring.agent.v1.DiagnoseReply.timeline:type_name -> mooring.agent.v1.Timeline
+	174, // 262: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
+	174, // 263: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
+	124, // 264: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
+	175, // 265: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
+	108, // 266: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
+	82,  // 267: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
+	175, // 268: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
+	175, // 269: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
+	175, // 270: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
+	174, // 271: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	69,  // 272: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 273: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
+	174, // 274: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
+	175, // 275: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	130, // 276: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	131, // 277: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	134, // 278: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	174, // 279: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	175, // 280: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	175, // 281: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	139, // 282: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	138, // 283: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	137, // 284: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	175, // 285: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	175, // 286: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	174, // 287: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
+	174, // 288: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	101, // 289: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	103, // 290: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	144, // 291: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	147, // 292: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	147, // 293: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	174, // 294: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	174, // 295: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	108, // 296: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	146, // 297: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
+	174, // 298: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
+	174, // 299: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
+	174, // 300: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	175, // 301: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	151, // 302: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	108, // 303: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	150, // 304: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	60,  // 305: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	143, // 306: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	64,  // 307: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
+	149, // 308: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
+	175, // 309: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	175, // 310: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	175, // 311: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	174, // 312: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	174, // 313: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	174, // 314: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	171, // 315: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	174, // 316: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	172, // 317: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	105, // 318: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	156, // 319: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	152, // 320: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	174, // 321: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	69,  // 322: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 323: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	174, // 324: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
+	119, // 325: mooring.agent.v1.HistoryStep.detail:type_name -> mooring.agent.v1.StepDetail
+	174, // 326: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	153, // 327: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	174, // 328: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	173, // 329: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	26,  // 330: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
+	57,  // 331: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
+	174, // 332: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	174, // 333: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	174, // 334: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	1,   // 335: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	37,  // 336: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	38,  // 337: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	39,  // 338: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	95,  // 339: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	106, // 340: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	77,  // 341: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	128, // 342: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	132, // 343: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	135, // 344: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	142, // 345: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	116, // 346: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	85,  // 347: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	178, // 348: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
+	140, // 349: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	154, // 350: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	4,   // 351: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
+	179, // 352: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
+	54,  // 353: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
+	18,  // 354: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	41,  // 355: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	41,  // 356: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	40,  // 357: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	96,  // 358: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	107, // 359: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	78,  // 360: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	129, // 361: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	133, // 362: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	136, // 363: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	148, // 364: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	121, // 365: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	86,  // 366: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	180, // 367: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
+	141, // 368: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	155, // 369: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	5,   // 370: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
+	181, // 371: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
+	55,  // 372: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
+	354, // [354:373] is the sub-list for method output_type
+	335, // [335:354] is the sub-list for method input_type
+	335, // [335:335] is the sub-list for extension type_name
+	335, // [335:335] is the sub-list for extension extendee
+	0,   // [0:335] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }

@@ -140,6 +140,8 @@ type Directory struct {
 	FreeInodes int64 `json:"freeInodes"`
 	// Device and SizeBytes identify the file system on its node. A directory with a quota has the size of that.
 	Device uint64 `json:"-"`
+	// Target is where Path leads if it is a symbolic link, as pg_wal is on a volume of its own.
+	Target string `json:"-"`
 	// Contents is the disk usage of the directory itself. It is nil until the first scan completes.
 	Contents *Contents `json:"contents,omitempty"`
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/resources/sizing"
 )
 
-// dataDirectory is the name of the directory whose volume is expanded.
+// dataDirectory is the name of the directory whose demand is part of state.Autoscale.
 const dataDirectory = "data"
 
 // Volumes forecasts the free space of all directories of declared instances, whether or not they autoscale. The zero
@@ -141,12 +141,17 @@ func (t *volume) add(at time.Time, d state.Directory) {
 		Directory: d.Name, SizeBytes: d.SizeBytes, AvailableBytes: d.AvailableBytes,
 		Observed:  durationpb.New(at.Sub(t.forecast.Start())),
 		UsedBytes: d.UsedBytes,
-		Path:      strings.ToValidUTF8(d.Path, "?"),
+		Path:      strings.ToValidUTF8(cmp.Or(d.Target, d.Path), "?"),
 		Device:    d.Device,
+		Demand:    demandMessage(t.demand),
 	}
 	if !t.fullAt.IsZero() {
 		t.result.FullIn = durationpb.New(t.fullAt.Sub(at))
 	}
+}
+
+func demandMessage(d state.Demand) *agentpb.Demand {
+	return &agentpb.Demand{Wanted: d.Wanted, Reason: string(d.Reason), Evidence: d.Evidence}
 }
 
 // Of returns the forecasts of an instance. Callers must not modify them.

@@ -118,9 +118,8 @@ func (v *IdleVolumes) measurePod(uid string) (all []*agentpb.IdleVolume) {
 			Inodes: int64(st.Files), FreeInodes: int64(st.Ffree),
 		}
 		if err == nil && d.SizeBytes > 0 {
-			need := sizing.IdleVolume(d)
 			all = append(all, &agentpb.IdleVolume{PodUid: uid, Name: name, SizeBytes: d.SizeBytes,
-				Demand: &agentpb.Demand{Wanted: need.Wanted, Reason: string(need.Reason), Evidence: need.Evidence}})
+				Demand: demandMessage(sizing.IdleVolume(d))})
 		}
 	}
 	return all

@@ -181,10 +181,35 @@ func firstOf(root int, dataDir string, w directorySpec) (state.Directory, error)
 
 		found := directory(w.name, where, &space)
 		found.Device = file.Dev
+		found.Target = linkTarget(root, where)
 
 		return found, nil
 	}
 	return state.Directory{}, unix.ENOENT
+}
+
+// linkTarget returns the absolute path to which a symbolic link in an instance's root leads, or "" if it is no link.
+func linkTarget(root int, link string) string {
+	parent, err := safefile.OpenAt(root, path.Dir(link), &unix.OpenHow{
+		Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT,
+	})
+	if err != nil {
+		return ""
+	}
+	defer unix.Close(parent)
+
+	var buffer [unix.PathMax]byte
+	n, err := unix.Readlinkat(parent, path.Base(link), buffer[:])
+	if err != nil {
+		return ""
+	}
+
+	target := string(buffer[:n])
+	if path.IsAbs(target) {
+		return path.Clean(target)
+	}
+
+	return path.Join(path.Dir(link), target)
 }
 
 // isStandby looks for the file that PostgreSQL removes when it is promoted. It does not open it.

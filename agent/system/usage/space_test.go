@@ -26,6 +26,8 @@ func TestTheLogOfOceanBaseIsBehindItsLink(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, found, 2)
 	require.Equal(t, "/home/admin/oceanbase/store/clog", found[1].Path)
+	require.Equal(t, "/home/admin/data-log/clog", found[1].Target)
+	require.Empty(t, found[0].Target)
 }
 
 func TestAStandbyIsKnownByItsSignalFile(t *testing.T) {

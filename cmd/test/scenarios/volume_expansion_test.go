@@ -51,6 +51,7 @@ func TestVolumeExpansion(t *testing.T) {
 		b.Together(map[string]func(*testbed.Bed){
 			"new member": newClaimFollowsItsCluster, "inodes": volumeWithoutInodesGrows,
 			"stopped server": volumeOfStoppedServerGrows, "operator": operatorKeepsItsClaim,
+			"log": logVolumeGrows, "log of a stopped server": logVolumeOfStoppedServerGrows,
 		})
 
 		provision(b, "fixed-0", "other")
@@ -109,6 +110,49 @@ func volumeOfStoppedServerGrows(b *testbed.Bed) {
 	mountClaim(b, db.Name, 1024, unix.MS_REMOUNT)
 	db.Resume()
 	db.AwaitUp()
+}
+
+// startWithLogVolume links pg_wal to a second claim, as CloudNativePG does.
+func startWithLogVolume(b *testbed.Bed, policy string) (db *testbed.Database, logClaim string) {
+	name := policy + "-0"
+	logClaim = name + "-wal"
+	provision(b, name, "disk")
+	provision(b, logClaim, "disk")
+
+	db = b.Postgres(name, testbed.Spec{Edit: func(pod *corev1.Pod) {
+		source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: logClaim}}
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "wal", VolumeSource: source})
+
+		c := &pod.Spec.Containers[0]
+		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "wal", MountPath: "/mnt"})
+		c.Command[2] = "[ -L /data/db/pg_wal ] || { mv /data/db/pg_wal /mnt; ln -s /mnt/pg_wal /data/db; }; " + c.Command[2]
+	}})
+	b.Policy(policy, "engine: postgresql, "+expandingVolumes)
+	awaitGrowthStatus(b, name, `"logVolume":{[^}]*Steady`)
+	awaitClaim(b, logClaim, "50Mi")
+
+	return db, logClaim
+}
+
+func logVolumeGrows(b *testbed.Bed) {
+	db, logClaim := startWithLogVolume(b, "journal")
+
+	db.Exec("fallocate -l 78M /mnt/pg_wal/retained")
+
+	awaitClaim(b, logClaim, "1Gi")
+	mountClaim(b, logClaim, 1024, unix.MS_REMOUNT)
+	b.Until("the expansion is verified", func() bool { return strings.Contains(b.Events("VolumeExpanded"), logClaim) })
+	awaitClaim(b, db.Name, "50Mi")
+}
+
+func logVolumeOfStoppedServerGrows(b *testbed.Bed) {
+	db, logClaim := startWithLogVolume(b, "outbox")
+	db.Crash()
+
+	require.NoError(b.T, os.WriteFile(b.Volume(logClaim)+"/pg_wal/retained", make([]byte, 78<<20), 0o600))
+
+	awaitClaim(b, logClaim, "1Gi")
+	awaitClaim(b, db.Name, "50Mi")
 }
 
 func operatorKeepsItsClaim(b *testbed.Bed) {

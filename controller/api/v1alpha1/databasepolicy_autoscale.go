@@ -213,6 +213,9 @@ type AutoscaleStatus struct {
 	// volume describes the data volume.
 	// +optional
 	Volume *ScalingStatus `json:"volume,omitempty"`
+	// logVolume describes the volume of the transaction log, if that is not the data volume.
+	// +optional
+	LogVolume *ScalingStatus `json:"logVolume,omitempty"`
 	// volumeFullAt is when the data volume will be full at the growth rate of the last 6 hours. It is omitted if the
 	// rate is unknown, or if that is more than a year away.
 	// +optional

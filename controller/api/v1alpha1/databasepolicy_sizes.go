@@ -15,6 +15,9 @@ type ClusterSize struct {
 	// dataDirectory is the data directory of that server.
 	// +optional
 	DataDirectory string `json:"dataDirectory,omitempty"`
+	// logDirectory is the log directory of that server, if it is on a volume of its own.
+	// +optional
+	LogDirectory string `json:"logDirectory,omitempty"`
 	// cpu is the desired CPU limit.
 	// +optional
 	CPU DesiredLimit `json:"cpu,omitzero"`

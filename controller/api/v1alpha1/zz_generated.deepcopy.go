@@ -208,6 +208,11 @@ func (in *AutoscaleStatus) DeepCopyInto(out *AutoscaleStatus) {
 		*out = new(ScalingStatus)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.LogVolume != nil {
+		in, out := &in.LogVolume, &out.LogVolume
+		*out = new(ScalingStatus)
+		(*in).DeepCopyInto(*out)
+	}
 	if in.VolumeFullAt != nil {
 		in, out := &in.VolumeFullAt, &out.VolumeFullAt
 		*out = (*in).DeepCopy()

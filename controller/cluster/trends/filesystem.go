@@ -26,8 +26,8 @@ type FileSystem struct {
 	Directories []Directory
 }
 
-// sameFileSystem is false for the volumes of a v0.8.0 agent, which reports no device.
-func sameFileSystem(a, b *agentpb.Volume) bool {
+// SameFileSystem reports whether two directories of a node share their space. A v0.8.0 agent reports no device.
+func SameFileSystem(a, b *agentpb.Volume) bool {
 	return a == b || a.GetDevice() != 0 && a.GetDevice() == b.GetDevice() && a.GetSizeBytes() == b.GetSizeBytes()
 }
 
@@ -37,7 +37,7 @@ func FileSystems(status *agentpb.StatusReply) []FileSystem {
 
 	for _, in := range status.GetInstances() {
 		for _, volume := range in.GetVolumes() {
-			i := slices.IndexFunc(all, func(f FileSystem) bool { return sameFileSystem(f.Volume(), volume) })
+			i := slices.IndexFunc(all, func(f FileSystem) bool { return SameFileSystem(f.Volume(), volume) })
 			if i < 0 {
 				i = len(all)
 				all = append(all, FileSystem{})
@@ -53,7 +53,7 @@ func FileSystems(status *agentpb.StatusReply) []FileSystem {
 // FileSystemOf returns the file system of one of an instance's volumes.
 func FileSystemOf(status *agentpb.StatusReply, in *agentpb.Instance, volume *agentpb.Volume) FileSystem {
 	for _, f := range FileSystems(status) {
-		if sameFileSystem(f.Volume(), volume) {
+		if SameFileSystem(f.Volume(), volume) {
 			return f
 		}
 	}

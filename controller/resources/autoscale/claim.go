@@ -20,20 +20,29 @@ import (
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 )
 
-// claimOf reads the PersistentVolumeClaim that contains a member's data directory.
-func (p *pass) claimOf(ctx context.Context, c *cluster, m *member) (*corev1.PersistentVolumeClaim, *kube.Rejection) {
+// claimOf reads the PersistentVolumeClaim that contains a member's data or log directory.
+func (p *pass) claimOf(ctx context.Context, c *cluster, m *member, directory string) (*corev1.PersistentVolumeClaim, *kube.Rejection) {
 	var pod corev1.Pod // the cache omits volumes
 	if err := p.kube.Live.Get(ctx, client.ObjectKeyFromObject(m.Pod), &pod); err != nil {
 		return nil, notChecked(fmt.Errorf("read pod %q: %w", m.Pod.Name, err))
 	}
 	dir := cmp.Or(m.instance.GetDataDir(), c.size.DataDirectory)
 	for _, d := range p.policy.Spec.Directories {
-		if d.Name == "data" { // the agent measures this one instead
+		if d.Name == dataDirectory { // the agent measures this one instead
 			dir = path.Clean(d.Path)
 		}
 	}
 	container := cmp.Or(m.container(), p.policy.Spec.Container, c.size.Container)
 	name := fit.NewPod(&pod).MountOf(container, dir).Claim
+	if directory == logDirectory {
+		dataClaim := name
+		dir = cmp.Or(m.separateLog().GetPath(), c.size.LogDirectory)
+		name = fit.NewPod(&pod).MountOf(container, dir).Claim
+		if name == "" || name == dataClaim {
+			return nil, kube.Reject("NoClaim", "the log directory %q is not on a PersistentVolumeClaim of its own", dir)
+		}
+	}
+
 	// A server with a full volume may never have started, so the place of its data can be unknown.
 	if name == "" && m.missing != nil && (dir == "" || kube.Container(&pod, container) == nil) {
 		claims := slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim == nil })

@@ -35,6 +35,7 @@ func (c *cluster) updateSize() {
 	for _, m := range c.members {
 		c.size.Container = cmp.Or(kube.Clip(m.instance.GetContainer()), c.size.Container)
 		c.size.DataDirectory = cmp.Or(kube.Clip(m.instance.GetDataDir()), c.size.DataDirectory)
+		c.size.LogDirectory = cmp.Or(kube.Clip(m.separateLog().GetPath()), c.size.LogDirectory)
 	}
 	for _, d := range []dimension{cpu, memory} {
 		if _, high := bounds(c.policy.Spec.Autoscale, d); high == 0 {

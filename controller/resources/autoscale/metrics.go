@@ -31,7 +31,8 @@ func DescribeMetrics(out chan<- *prometheus.Desc) {
 // CollectMetrics exports status.autoscale of a policy.
 func CollectMetrics(p *v1alpha1.DatabasePolicy, out chan<- prometheus.Metric) {
 	for _, row := range p.Status.Autoscale {
-		for name, s := range map[string]*v1alpha1.ScalingStatus{"cpu": row.CPU, "memory": row.Memory, "volume": row.Volume} {
+		resources := map[string]*v1alpha1.ScalingStatus{"cpu": row.CPU, "memory": row.Memory, "volume": row.Volume, "log-volume": row.LogVolume}
+		for name, s := range resources {
 			labels := []string{p.Namespace, p.Name, row.Pod, name}
 			if s != nil && s.Wanted != nil {
 				out <- prometheus.MustNewConstMetric(wantedDesc, prometheus.GaugeValue, s.Wanted.AsApproximateFloat64(),

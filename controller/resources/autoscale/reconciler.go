@@ -80,7 +80,7 @@ type memo struct {
 	// growth has the obstacle of each goal that grows.
 	growth     map[string]*kube.Rejection
 	rejections map[string]rejection
-	claims     map[types.UID]claimCheck
+	claims     map[claimKey]claimCheck
 }
 
 type rejection struct {
@@ -145,7 +145,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	wasScaled := last.uid == p.policy.UID && last.scaled || len(p.policy.Status.Sizes) > 0
 	p.after = memo{
 		uid: p.policy.UID, generation: p.policy.Generation, statusAt: p.before.statusAt, scaled: Scales(p.policy),
-		growth: map[string]*kube.Rejection{}, rejections: map[string]rejection{}, claims: map[types.UID]claimCheck{},
+		growth: map[string]*kube.Rejection{}, rejections: map[string]rejection{}, claims: map[claimKey]claimCheck{},
 	}
 	sizes, withSizes := p.loadSizes(ctx), *p.policy
 	limits := p.podLimits(sizes.Pods)
@@ -203,7 +203,7 @@ func (p *pass) scaleAll(ctx context.Context, clusters []*cluster) (map[*member]*
 	rows := statusRows(clusters, goals)
 	for _, c := range clusters {
 		for _, m := range c.members {
-			p.scaleVolume(ctx, c, m, rows[m])
+			p.scaleVolumes(ctx, c, m, rows[m])
 		}
 		errs = append(errs, p.prune(ctx, c))
 	}

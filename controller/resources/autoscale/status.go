@@ -54,7 +54,7 @@ func (p *pass) writeStatus(
 	}
 	slices.SortFunc(rows, func(a, b v1alpha1.AutoscaleStatus) int { return cmp.Compare(a.Pod, b.Pod) })
 	for i := len(rows) - 1; i >= 0 && len(rows) > v1alpha1.MaxTargets; i-- {
-		if !suffers(rows[i].CPU) && !suffers(rows[i].Memory) && !suffers(rows[i].Volume) { // the alert needs the others
+		if !slices.ContainsFunc(resourcesOf(&rows[i]), suffers) { // the alert needs the others
 			rows = slices.Delete(rows, i, i+1)
 		}
 	}
@@ -76,12 +76,16 @@ func (p *pass) writeStatus(
 	return nil
 }
 
+func resourcesOf(row *v1alpha1.AutoscaleStatus) []*v1alpha1.ScalingStatus {
+	return []*v1alpha1.ScalingStatus{row.CPU, row.Memory, row.Volume, row.LogVolume}
+}
+
 // outline summarizes a status without its measurements.
 func outline(rows []v1alpha1.AutoscaleStatus) string {
 	var b strings.Builder
 	for _, row := range rows {
 		fmt.Fprintln(&b, row.Pod, row.VolumeFullAt == nil)
-		for _, s := range []*v1alpha1.ScalingStatus{row.CPU, row.Memory, row.Volume} {
+		for _, s := range resourcesOf(&row) {
 			if s == nil {
 				continue
 			}

@@ -11,8 +11,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -34,6 +36,15 @@ const (
 	claimsPerPass = 8
 )
 
+// The directories whose volumes are expanded, by their names in agentpb.Volume.
+const dataDirectory, logDirectory = "data", "log"
+
+// claimKey identifies the claim of a pod's directory.
+type claimKey struct {
+	pod       types.UID
+	directory string
+}
+
 // expansion records the state before a claim was expanded.
 type expansion struct {
 	// FileSystemBytes is the claim's capacity if the file system was not measured.
@@ -52,33 +63,47 @@ type claimCheck struct {
 	until    time.Time
 }
 
-// scaleVolume reports the forecast for a member's data volume, and expands the volume if the policy calls for it.
-func (p *pass) scaleVolume(ctx context.Context, c *cluster, m *member, row *v1alpha1.AutoscaleStatus) {
+// scaleVolumes reports the state of a member's data and log volumes, and expands them if the policy calls for it.
+func (p *pass) scaleVolumes(ctx context.Context, c *cluster, m *member, row *v1alpha1.AutoscaleStatus) {
 	fullAt := p.volumeFullAt(m, c.now)
 	if !fullAt.IsZero() {
 		row.VolumeFullAt = new(metav1.NewTime(fullAt.Truncate(time.Minute)))
 	}
 
-	check := p.before.claims[m.Pod.UID]
-	measured, size := m.volumeDemand(check.volume)
-	if peer := p.peerVolume(c, m, check); peer.Wanted > measured.Wanted {
+	row.Volume = p.scaleVolume(ctx, c, m, dataDirectory, &p.policy.Spec)
+
+	// A full log stops the server, and then only the stored directory leads to its claim.
+	if m.separateLog() != nil || m.instance.GetVolumes() == nil && c.size.LogDirectory != "" {
+		spec := p.policy.Spec
+		spec.Volume = nil // it is the size of the data volume
+		row.LogVolume = p.scaleVolume(ctx, c, m, logDirectory, &spec)
+	}
+}
+
+// scaleVolume expands the volume of one directory according to spec, and returns its status.
+func (p *pass) scaleVolume(
+	ctx context.Context, c *cluster, m *member, directory string, spec *v1alpha1.DatabasePolicySpec,
+) *v1alpha1.ScalingStatus {
+	key := claimKey{m.Pod.UID, directory}
+	check := p.before.claims[key]
+	measured, size := m.volumeDemand(directory, check.volume)
+	if peer := p.peerVolume(c, m, directory, check); peer.Wanted > measured.Wanted {
 		measured = peer
 	}
 	fault := c.checkFaults(c.members...) // a drill must cause nothing that cannot be undone
-	wanted, apply, limited := volumeGoal(&p.policy.Spec, measured, fault)
-	if a := p.policy.Spec.Autoscale; p.policy.Spec.Volume == nil && a.Volume == nil {
-		row.Volume = scalingStatus(memory, size>>20<<20, measured, limited)
-		return
+	wanted, apply, limited := volumeGoal(spec, measured, fault)
+	if spec.Volume == nil && (spec.Autoscale == nil || spec.Autoscale.Volume == nil) {
+		return scalingStatus(memory, size>>20<<20, measured, limited)
 	}
 	switch {
 	case check.wanted == apply.Wanted && check.fileSystem == size && c.now.Before(check.until):
 	case p.claimsRead < claimsPerPass:
 		p.claimsRead++
-		check = p.checkClaim(ctx, c, m, apply, size)
+		check = p.checkClaim(ctx, c, m, directory, apply, size)
 	default:
 		p.requeue = retryInterval
 	}
-	p.after.claims[m.Pod.UID] = check
+	p.after.claims[key] = check
 	if wanted.Wanted <= check.capacity {
 		wanted = measured
 		wanted.Wanted = check.capacity
@@ -86,17 +111,15 @@ func (p *pass) scaleVolume(ctx context.Context, c *cluster, m *member, row *v1al
 			limited = kube.Reject(obstacleNotGrown, "the file system is much smaller than its claim: check the storage driver")
 		}
 	}
-	row.Volume = scalingStatus(memory, check.capacity, wanted, cmp.Or(check.obstacle, limited))
+	return scalingStatus(memory, check.capacity, wanted, cmp.Or(check.obstacle, limited))
 }
 
 // volumeFullAt returns when a member's data volume will be full, or zero. It prefers the daily trend of the shard.
 func (p *pass) volumeFullAt(m *member, now time.Time) time.Time {
-	for _, v := range m.instance.GetVolumes() {
-		if v.GetDirectory() == "data" {
-			fileSystem := trends.FileSystemOf(m.instance.Status.Reply, m.instance.Instance, v)
+	if v := m.volume(dataDirectory); v != nil {
+		fileSystem := trends.FileSystemOf(m.instance.Status.Reply, m.instance.Instance, v)
 
-			return p.trends.Forecast(fileSystem, now).Expected
-		}
+		return p.trends.Forecast(fileSystem, now).Expected
 	}
 
 	at := m.instance.GetAutoscale().GetVolumeFullAt()
@@ -107,29 +130,60 @@ func (p *pass) volumeFullAt(m *member, now time.Time) time.Time {
 	return at.AsTime()
 }
 
-// volumeDemand returns what a member's data volume needs, and the size of its file system if that is measured.
-func (m *member) volumeDemand(volume string) (state.Demand, int64) {
-	report := m.instance.GetAutoscale()
+// volume returns the measurements of a member's directory, or nil.
+func (m *member) volume(directory string) *agentpb.Volume {
+	for _, v := range m.instance.GetVolumes() {
+		if v.GetDirectory() == directory {
+			return v
+		}
+	}
+
+	return nil
+}
+
+// separateLog returns the measurements of a member's log directory if that has a file system of its own, or nil.
+func (m *member) separateLog() *agentpb.Volume {
+	data, log := m.volume(dataDirectory), m.volume(logDirectory)
+	if data == nil || log.GetDemand() == nil || trends.SameFileSystem(data, log) {
+		return nil
+	}
+
+	return log
+}
+
+// volumeDemand returns what the volume of a member's directory needs, and the size of its file system if that is
+// measured. volume is the name of its PersistentVolume.
+func (m *member) volumeDemand(directory, volume string) (state.Demand, int64) {
+	demand, size := m.instance.GetAutoscale().GetVolume(), m.instance.GetAutoscale().GetVolumeBytes()
+	if directory == logDirectory {
+		demand, size = m.separateLog().GetDemand(), m.separateLog().GetSizeBytes()
+	}
+
 	for _, v := range m.instance.Status.Reply.GetIdleVolumes() {
-		if report.GetVolumeBytes() == 0 && v.GetPodUid() == string(m.Pod.UID) && (v.GetName() == "" || v.GetName() == volume) {
+		matches := v.GetName() == volume
+		if v.GetName() == "" {
+			matches = directory == dataDirectory
+		}
+
+		if size == 0 && v.GetPodUid() == string(m.Pod.UID) && matches {
 			return demandOf(v.GetDemand()), v.GetSizeBytes()
 		}
 	}
-	return m.demand(report.GetVolume()), report.GetVolumeBytes()
+	return m.demand(demand), size
 }
 
 // peerVolume returns the size of another member's claim, if a copy of its data would fill half of a new claim.
 // Without that condition, Mooring would undo a deliberate move to smaller volumes.
-func (p *pass) peerVolume(c *cluster, m *member, own claimCheck) (want state.Demand) {
+func (p *pass) peerVolume(c *cluster, m *member, directory string, own claimCheck) (want state.Demand) {
 	if c.name == "" || own.capacity == 0 || c.now.Sub(own.created) > newClaimAge ||
 		strings.HasSuffix(m.Pod.Labels["app.kubernetes.io/component"], "arbiter") {
 		return want
 	}
 	for _, peer := range c.members {
-		claim := p.before.claims[peer.Pod.UID]
+		claim := p.before.claims[claimKey{peer.Pod.UID, directory}]
 		for _, v := range peer.instance.GetVolumes() {
 			used, shared := v.GetSizeBytes()-v.GetAvailableBytes(), v.GetSizeBytes() > claim.capacity/10*11
-			if v.GetDirectory() == "data" && !shared && used > own.capacity/2 &&
+			if v.GetDirectory() == directory && !shared && used > own.capacity/2 &&
 				claim.capacity > max(own.capacity, want.Wanted) {
 				want = state.Demand{Wanted: claim.capacity, Reason: reasonFollow,
 					Evidence: fmt.Sprintf("pod %q holds %dMi", peer.Pod.Name, used>>20)}
@@ -168,11 +222,13 @@ func volumeGoal(
 }
 
 // checkClaim verifies the previous expansion of a member's claim, and starts the next one.
-func (p *pass) checkClaim(ctx context.Context, c *cluster, m *member, want state.Demand, fileSystem int64) claimCheck {
+func (p *pass) checkClaim(
+	ctx context.Context, c *cluster, m *member, directory string, want state.Demand, fileSystem int64,
+) claimCheck {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
-	last, check := p.before.claims[m.Pod.UID], claimCheck{wanted: want.Wanted, fileSystem: fileSystem}
-	claim, no := p.claimOf(ctx, c, m)
+	last, check := p.before.claims[claimKey{m.Pod.UID, directory}], claimCheck{wanted: want.Wanted, fileSystem: fileSystem}
+	claim, no := p.claimOf(ctx, c, m, directory)
 	if no == nil {
 		check.capacity = claim.Status.Capacity.Storage().Value()
 		check.volume, check.created = claim.Spec.VolumeName, claim.CreationTimestamp.Time

@@ -130,6 +130,10 @@ spec:
                     dataDirectory:
                       description: dataDirectory is the data directory of that server.
                       type: string
+                    logDirectory:
+                      description: logDirectory is the log directory of that server,
+                        if it is on a volume of its own.
+                      type: string
                     memory:
                       description: memory is the desired memory limit.
                       properties:

@@ -47,6 +47,7 @@ func printAutoscale(c *plugin.Client, all []*instance) error {
 		row("cpu", in.Autoscale.CPU, screen.Quantity, "")
 		row("memory", in.Autoscale.Memory, screen.MemoryQuantity, "")
 		row("volume", in.Autoscale.Volume, screen.MemoryQuantity, forecast)
+		row("log-volume", in.Autoscale.LogVolume, screen.MemoryQuantity, "")
 	}
 	for _, w := range warnings {
 		screen.Row(t, w)
