@@ -144,7 +144,7 @@ func TestKernelTestsDeclareTheirInputs(t *testing.T) {
 		}
 	}
 	require.Equal(t, []string{`cmd/mooring-agent "../../bin/mooringctl"`}, outside,
-		"move the file to testdata, or add it to the inputs in cmd/test/vmtest/kernel-tests.sh and here")
+		"move the file to testdata, or add it to the inputs in cmd/test/vm/vmtest/kernel-tests.sh and here")
 }
 
 // TestLintCoversEveryFile fails for a file whose build tags hide it from "make lint".

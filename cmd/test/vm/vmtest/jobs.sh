@@ -1,6 +1,6 @@
 # Part of kernel-tests.sh: runs test binaries in parallel, through the result cache.
 
-readonly vmtest=$PWD/bin/vmtest on_host=$PWD/cmd/test/vmtest/on-host.sh logs=bin/test-logs/mode-$mode
+readonly vmtest=$PWD/bin/vmtest on_host=$PWD/cmd/test/vm/vmtest/on-host.sh logs=bin/test-logs/mode-$mode
 readonly max_reruns=3
 rm -rf "$logs"
 mkdir -p "$logs"
@@ -87,7 +87,7 @@ run_several() {
 	rm -rf "$binaries"
 	go test -c -tags "$tags,${TAGS:-}" -ldflags '-s -w' -o "$binaries/" "${packages[@]}" || return
 	TESTCACHE_INPUTS+=$'\n'$(realpath "$binaries" $(find "${packages[@]}" -maxdepth 1 -name testdata)) \
-		bin/testcache "$runner" "$PWD/cmd/test/vmtest/run-binaries.sh" "$binaries" "^$1\$" "${packages[@]}"
+		bin/testcache "$runner" "$PWD/cmd/test/vm/vmtest/run-binaries.sh" "$binaries" "^$1\$" "${packages[@]}"
 }
 
 not_passed() {
