@@ -16,12 +16,24 @@ var functionGrant = regexp.MustCompile(`(?m)^GRANT EXECUTE ON FUNCTION .*;$`)
 
 const localAccount = "mooring@localhost"
 
-// grantOnEach takes a query of names, and the parts of a GRANT around the name. Only a procedure can loop.
-const grantOnEach = `CREATE DATABASE IF NOT EXISTS mooring;
-DROP PROCEDURE IF EXISTS mooring.grant_on_each;
--- Without partial revokes, GRANT takes _ and %% in a name as wildcards.
+// These precede grantOnEach for the names of databases, and for those in mysql.db, which are already escaped.
+const (
+	escapeNames = `-- Without partial revokes, GRANT takes _ and % in a name as wildcards.
 SET @escape = CHAR(92 USING utf8mb4);
 /*!80016 SET @escape = IF(@@partial_revokes, '', @escape) */;
+`
+	keepNames = `-- Revokes what an earlier script has granted on other databases.
+SET @escape = '';
+`
+)
+
+// otherGrants lists the databases with the grant for plans, except some. With LOCK TABLES, a grant is for a fault.
+const otherGrants = `SELECT Db FROM mysql.db WHERE CONCAT(User, '@', Host) = REPLACE('` + localAccount + `', CHAR(96 USING ascii), '')
+    AND Select_priv = 'Y' AND Show_view_priv = 'Y' AND Lock_tables_priv = 'N' AND REPLACE(Db, CHAR(92 USING ascii), '') NOT IN (%s)`
+
+// grantOnEach takes a query of names, and the parts of a GRANT or REVOKE around the name. Only a procedure can loop.
+const grantOnEach = `CREATE DATABASE IF NOT EXISTS mooring;
+DROP PROCEDURE IF EXISTS mooring.grant_on_each;
 DELIMITER //
 CREATE PROCEDURE mooring.grant_on_each() SQL SECURITY INVOKER BEGIN
   DECLARE app VARCHAR(255) CHARACTER SET utf8mb4;
@@ -65,7 +77,7 @@ func (s Script) forMySQL(parts []probes.Part) string {
 // requireDatabases fails for a misspelled name, which GRANT would accept.
 func (s Script) requireDatabases() (text string) {
 	for _, database := range s.Databases {
-		text += "SHOW TABLES FROM `" + database + "` LIKE '';\n"
+		text += "SHOW TABLES FROM `" + database + "` WHERE FALSE;\n"
 	}
 	return text
 }
@@ -76,10 +88,20 @@ func (s Script) grantOnDatabases(before, after string) string {
 	}
 
 	names := "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA\n    WHERE SCHEMA_NAME NOT IN (" + quoted(probes.SystemDatabases(s.Engine), ", ") + ")"
+	var revoke string
 	if len(s.Databases) > 0 {
 		names = "SELECT " + quoted(s.Databases, " UNION SELECT ")
+		revoke = s.revokeOnOthers(before, after)
 	}
-	return fmt.Sprintf(grantOnEach, names, after, "`", before)
+	return revoke + escapeNames + fmt.Sprintf(grantOnEach, names, after, "`", before)
+}
+
+// revokeOnOthers lets a user narrow plans later, because their grant reads rows.
+func (s Script) revokeOnOthers(before, after string) string {
+	names := fmt.Sprintf(otherGrants, quoted(s.Databases, ", "))
+	before = strings.Replace(before, "GRANT", "REVOKE", 1)
+	after = strings.Replace(after, " TO ", " FROM ", 1)
+	return keepNames + fmt.Sprintf(grantOnEach, names, after, "`", before) + "\n"
 }
 
 // grantOnTiDB needs no loop, which TiDB lacks, because its grant lets the account read no rows.

@@ -198,6 +198,9 @@ INSERT INTO shop.cards WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 
 		"GRANT SELECT ON performance_schema.data_lock_waits TO mooring@localhost;",
 		"GRANT SELECT, SHOW VIEW ON `fresh`.* TO mooring@localhost;")
 
+	d.pipe("login cards --databases shop", db)
+	assert.Equal(d.T, "shop", db.Query("SELECT Db FROM mysql.db WHERE User = 'mooring'"), "it reads no other rows")
+
 	d.rotate(db, "cards")
 	d.await("Full table scan", "query-plan cards-0 "+digest)
 }
