@@ -2,8 +2,12 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
@@ -27,16 +31,17 @@ func (s *Server) CheckLogin(ctx context.Context, r *agentpb.CheckLoginRequest) (
 	for i := range snap.Instances {
 		in := &snap.Instances[i].Instance
 		if in.ID == r.GetInstance() && in.Declared != nil && in.Namespace == r.GetNamespace() {
-			return s.checkLogin(ctx, in), nil
+			return s.checkLogin(ctx, in)
 		}
 	}
 	return nil, statusOf(reject.Refused(fmt.Errorf("the agent has no policy for server %q yet", r.GetInstance())))
 }
 
-func (s *Server) checkLogin(ctx context.Context, in *state.Instance) *agentpb.CheckLoginReply {
+// checkLogin fails only if the budget declines the check, which says nothing about the login.
+func (s *Server) checkLogin(ctx context.Context, in *state.Instance) (*agentpb.CheckLoginReply, error) {
 	previous, err := s.agent.probes.Prober().Verify(ctx, in.ID)
 	if err != nil {
-		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}
+		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}, nil
 	}
 
 	spec := in.Declared.Probe
@@ -47,14 +52,17 @@ func (s *Server) checkLogin(ctx context.Context, in *state.Instance) *agentpb.Ch
 		probes.Audit:     spec.Inspect,
 	}
 	features, err := s.checkGrants(ctx, in, enabled)
+	if _, declined := errors.AsType[*budget.Declined](err); declined {
+		return nil, status.Error(codes.ResourceExhausted, err.Error())
+	}
 	if err != nil {
-		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}
+		return &agentpb.CheckLoginReply{Error: sanitizeUTF8(err.Error())}, nil
 	}
 
 	for _, f := range features {
 		f.Enabled = enabled[probes.Feature(f.Name)]
 	}
-	return &agentpb.CheckLoginReply{PreviousPassword: previous, Features: features}
+	return &agentpb.CheckLoginReply{PreviousPassword: previous, Features: features}, nil
 }
 
 // checkGrants asks the server. If its budget does not allow that, a recent check that passed is the answer.

@@ -17,6 +17,8 @@ type LoginFailure struct {
 	Members []string `json:"members"`
 	// OldAgent is true if their agent has neither this check nor a previous password.
 	OldAgent bool `json:"oldAgent,omitempty"`
+	// Busy is true if the login works, but the agent has no time left on the server to check its grants.
+	Busy bool `json:"busy,omitempty"`
 }
 
 // LoginFeature is the state of one feature on the members that were checked.

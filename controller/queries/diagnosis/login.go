@@ -77,6 +77,7 @@ func addLogin(result *query.Login, member string, reply *agentpb.CheckLoginReply
 		failure = query.LoginFailure{Reason: "the agent is too old to check a login: upgrade it", OldAgent: true}
 	case err != nil:
 		failure.Reason = errorText(err)
+		failure.Busy = status.Code(err) == codes.ResourceExhausted
 	}
 	if failure.Reason != "" {
 		entry := findOrAdd(&result.Failures, failure, func(f query.LoginFailure) bool { return f.Reason == failure.Reason })

@@ -170,3 +170,19 @@ func TestAMissingGrantKeepsTheSpacesOfItsNames(t *testing.T) {
 	_, messages := c.login("")
 	require.Contains(t, messages, grant)
 }
+
+func TestABusyAgentIsNoReasonToPrintThePassword(t *testing.T) {
+	c := newCluster(t, "mysql")
+	c.login("--features audit")
+	c.checked.Failures = []query.LoginFailure{{Reason: "try again in a minute", Members: []string{"orders-0"}, Busy: true}}
+
+	script, messages := c.login("")
+	require.Empty(t, script)
+	require.Contains(t, messages, "Not checked on orders-0: try again")
+
+	_, _, err := c.Run(t.Context(), "login", "orders", "--check")
+	require.ErrorContains(t, err, "check again in a minute")
+
+	script, _ = c.login("--features plans")
+	require.NotEmpty(t, script)
+}

@@ -77,6 +77,8 @@ func (s *setup) onlyCheck(ctx context.Context) (err error) {
 	}
 
 	switch {
+	case result.isPostponed():
+		return plugin.Failf("the login of policy %q was not checked on every member: check again in a minute", s.policy.Name)
 	case result.needsScript():
 		return plugin.Failf("the login of policy %q is not complete: for its script, %s", s.policy.Name, setUp)
 	case result.has(starting):
@@ -153,6 +155,12 @@ func (s *setup) wants(name probes.Feature, database string) bool {
 
 func (r *report) has(state featureState) bool {
 	return slices.ContainsFunc(r.Features, func(f featureReport) bool { return f.State == state })
+}
+
+// isPostponed reports whether all that is missing is the result of members whose agents had no time.
+func (r *report) isPostponed() bool {
+	isFault := func(f query.LoginFailure) bool { return !f.Busy }
+	return len(r.Failures) > 0 && !slices.ContainsFunc(r.Failures, isFault) && !r.has(lacksGrants) && len(r.OnPreviousPassword) == 0
 }
 
 func (r *report) needsScript() bool {

@@ -247,6 +247,9 @@ func (s *setup) finish() error {
 
 	requested := script.Password != "" || script.CanaryPassword != "" || len(s.trusted)+len(s.databases) > 0
 	needed := requested || result == nil || result.needsScript()
+	if result != nil && result.isPostponed() && s.changesNothing() {
+		needed = false
+	}
 	if needed {
 		text, err := script.Text()
 		if err != nil {
@@ -269,6 +272,10 @@ func (s *setup) finish() error {
 		s.printInstructions(script)
 	}
 	return nil
+}
+
+func (o options) changesNothing() bool {
+	return len(o.features)+len(o.databases)+len(o.trusted) == 0 && o.caFile == "" && !o.rotate
 }
 
 func (s *setup) printInstructions(script login.Script) {
