@@ -256,3 +256,15 @@ func BenchmarkAdviseAll(b *testing.B) {
 		book.Advise(subjects, "", false)
 	}
 }
+
+func TestAReplicaWithoutALabelIsNotToldToShrink(t *testing.T) {
+	for _, in := range []state.InstanceStatus{
+		{Active: &state.Active{Role: state.RoleReplica}},
+		{Configured: &state.Configured{Role: state.RoleReplica}},
+	} {
+		in.ID = "a"
+		b := &Book{entries: map[string]*entry{"a": weekOf(Hours, flat(200), gib, 2*gib)}}
+		b.Add(&state.Snapshot{Time: monday, Instances: []state.InstanceStatus{in}})
+		require.Empty(t, b.Advise([]Subject{{ID: "a", CPUMillicores: 4000, MemoryBytes: 16 * gib}}, "", false))
+	}
+}

@@ -60,9 +60,11 @@ func (e *entry) recentlyReplica() bool {
 	return !e.followed.IsZero() && e.seen.Sub(e.followed) < Hours*time.Hour
 }
 
-// isReplica uses the role that the policy declares. Outside Kubernetes, no role is declared.
+// isReplica takes any source's word, because only some pods have a label for their role.
 func isReplica(in *state.InstanceStatus) bool {
-	return in.Declared != nil && in.Declared.Role == state.RoleReplica
+	return in.Declared != nil && in.Declared.Role == state.RoleReplica ||
+		in.Active != nil && in.Active.Role == state.RoleReplica ||
+		in.Configured != nil && in.Configured.Role == state.RoleReplica
 }
 
 // Book keeps the profiles of a node's instances. Its methods are safe for concurrent

@@ -318,6 +318,7 @@ func TestPeaksCollideOnANodeAndComplementEachOtherInAPool(t *testing.T) {
 	w.addDatabase("shop", "cards", "n1", 14)
 	w.addDatabase("shop", "batch", "n2", 2).Profile.LoadType = "analytical"
 	w.addDatabase("shop", "standby", "n2", 5).Role = "replica"
+	w.addDatabase("shop", "unlabeled", "n2", 8).Active = &agentpb.Active{Role: "replica"}
 
 	steady := w.addDatabase("shop", "steady", "n2", 0)
 	for hour := range steady.WeeklyMillicores {

@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/forecast"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 )
@@ -75,6 +76,11 @@ func (o *overview) newInstance(h *host, status *agentpb.Instance) *instance {
 	return in
 }
 
+// isReplica prefers the server's own word, because only some pods have a label for their role.
+func (in *instance) isReplica() bool {
+	return cmp.Or(inventory.LastReportedRole(in.status), in.status.GetConfigured().GetRole(), in.status.GetRole()) == state.RoleReplica
+}
+
 // demandOf gives an instance its share of the shard's trend, which is that of the busiest member.
 func (in *instance) demandOf(peak int64, series trends.Series, valueOf func(*agentpb.UsageDay) int64, now time.Time) demand {
 	d := demand{
@@ -101,7 +107,7 @@ func (in *instance) demandOf(peak int64, series trends.Series, valueOf func(*age
 		}
 
 		share = min(1, float64(own)/max(1, series.PeakSince(days[0].GetDay())))
-	case in.status.GetRole() == state.RoleReplica:
+	case in.isReplica():
 		d.partial = true
 
 		return d

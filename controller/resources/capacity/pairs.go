@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -152,7 +151,7 @@ func complementaryPairs(hosts []*host) []query.PeakPair {
 	for _, h := range hosts {
 		for _, in := range h.instances {
 			// A replica must be able to take the load of its primary, which its own profile does not show.
-			if in.status.GetRole() != state.RoleReplica {
+			if !in.isReplica() {
 				pools[h.node.PoolName()] = append(pools[h.node.PoolName()], in)
 			}
 		}
