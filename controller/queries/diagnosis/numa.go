@@ -81,6 +81,9 @@ func (p *Placements) nodesOf(ctx context.Context, namespace string, spec v1alpha
 			nodes[node] = true
 		}
 	}
+	if len(nodes) == 0 && spec.Node != "" {
+		return nil, fmt.Errorf("%w on node %q: list the instances with `kubectl mooring instances -n %s`", ErrNoInstance, spec.Node, namespace)
+	}
 	return slices.Sorted(maps.Keys(nodes)), checkSelection(len(nodes), len(nodes), namespace, spec)
 }
 
@@ -123,7 +126,7 @@ func placementOf(in *agentpb.Instance) query.PlacedInstance {
 		Namespace: in.GetNamespace(),
 		Pod:       cmp.Or(in.GetPod(), in.GetName()),
 		Policy:    policy,
-		Role:      in.GetRole(),
+		Role:      roleOf(in),
 		PinnedTo:  in.GetNumaNodes(),
 		Bytes:     in.GetResources().GetNodeBytes(),
 		Message:   in.GetPlacementError(),

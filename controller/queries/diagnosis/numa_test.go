@@ -20,7 +20,7 @@ func (*twoTenants) Status(string) (fleet.Status, error) {
 		Nodes: []*agentpb.NumaNode{{Id: 0, Cpus: "0"}, {Id: 1, Cpus: "1"}, {Id: 2}},
 		Instances: []*agentpb.Instance{
 			{Namespace: "shop", Pod: "orders-0", Policy: "shop/orders", NumaNode: new(int32(0)), Resources: resources},
-			{Namespace: "bank", Pod: "orders-0", Resources: resources},
+			{Namespace: "bank", Pod: "orders-0", Resources: resources, Active: &agentpb.Active{Role: "replica"}},
 		},
 	}}, nil
 }
@@ -56,5 +56,6 @@ func TestPlacementsShowOneTenantAndReuseEstimates(t *testing.T) {
 
 	all := placements.machine(t.Context(), "n1", "", "")
 	require.Len(t, all.Instances, 2)
+	require.Equal(t, "replica", all.Instances[1].Role, "a role needs no label")
 	require.Nil(t, all.Instances[1].RemoteBytes, "without a pin, no memory is remote")
 }
