@@ -342,3 +342,12 @@ func TestAVolumeGrowsOnlyIfTheDiskOfItsNodeHasTheSpace(t *testing.T) {
 		})
 	}
 }
+
+func TestLessMemoryThanAPodUsesDoesNotFit(t *testing.T) {
+	w := newWorld(t)
+	w.agents.nodes["n0"].reply.Instances[0].Resources.MemoryInUseBytes = 512 << 20
+
+	spec := v1alpha1.DiagnosticQuerySpec{Pod: "pg-0", Fit: &v1alpha1.FitRequest{Memory: sizeOf("64Mi")}}
+	_, err := w.r.Queries[v1alpha1.QueryFit](t.Context(), "db", spec)
+	require.ErrorContains(t, err, "uses 512Mi of memory, which is more than 64Mi")
+}

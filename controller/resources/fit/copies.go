@@ -24,6 +24,8 @@ type Member struct {
 	// The remaining fields are empty unless the agent reports the instance.
 	Container string
 	DataDir   string
+	// MemoryInUse excludes the page cache.
+	MemoryInUse int64
 	// FileSystemBytes and FileSystemFree describe the file system of DataDir.
 	FileSystemBytes int64
 	FileSystemFree  int64

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -30,6 +31,10 @@ func (s *Service) fitPod(ctx context.Context, q *question, name string, want *v1
 	before, current, err := s.readPod(ctx, q, name)
 	if err != nil {
 		return nil, err
+	}
+	if want.Memory != nil && current.Member != nil && want.Memory.CmpInt64(current.Member.MemoryInUse) < 0 {
+		return nil, fmt.Errorf("pod %q uses %s of memory, which is more than %s: check the size and its unit",
+			name, units.Bytes(current.Member.MemoryInUse), want.Memory)
 	}
 
 	request := fit.Request{

@@ -143,6 +143,7 @@ func NewMember(policy *v1alpha1.DatabasePolicy, m inventory.Member, size fit.Amo
 func addInstance(member *fit.Member, in *agentpb.Instance) {
 	member.Container = cmp.Or(in.GetContainer(), member.Container)
 	member.DataDir = in.GetDataDir()
+	member.MemoryInUse = in.GetResources().GetMemoryInUseBytes()
 	member.Size.CPU = cmp.Or(in.GetResources().GetCpuMillicores(), member.Size.CPU)
 	member.Size.Memory = cmp.Or(in.GetResources().GetMemoryLimitBytes(), member.Size.Memory)
 	for _, volume := range in.GetVolumes() {
