@@ -44,3 +44,15 @@ func TestAPlanForOneOfSeveralTablesIsIncomplete(t *testing.T) {
 	assert.Regexp(t, "2 schemas have these tables", gaps(searchPath{"public"}, "select ? from ledger_01 where id = ?"))
 	assert.Regexp(t, "several numbered tables", gaps(searchPath{"a"}, "select ? from ledger_? where id = ?"))
 }
+
+func TestAStatementOfAnUnknownDatabaseIsNotPlannedInASystemSchema(t *testing.T) {
+	var found []catalog.Name
+	for _, schema := range []string{"mooring", "performance_schema", "shop"} {
+		found = append(found, catalog.Name{Schema: schema, Table: "accounts"})
+	}
+
+	schema, guesses := likeliestSchema(ofApplications(found))
+	assert.Equal(t, "shop", schema)
+	assert.Empty(t, guesses)
+	assert.Len(t, ofApplications(found[1:2]), 1)
+}

@@ -215,8 +215,21 @@ func (m *mysql) newDraft(database string, parsed *sqlshape.Statement) (*draft, e
 		return nil, err
 	}
 
-	d.database, d.guesses = likeliestSchema(tables)
+	d.database, d.guesses = likeliestSchema(ofApplications(tables))
 	return d, nil
+}
+
+// ofApplications omits the server's and Mooring's own tables, unless there are no others. Some have common names, such as
+// accounts, events and user.
+func ofApplications(tables []catalog.Name) []catalog.Name {
+	isOwn := func(t catalog.Name) bool {
+		return t.Schema == "mooring" || slices.Contains(systemSchemas, strings.ToLower(t.Schema))
+	}
+	others := slices.DeleteFunc(slices.Clone(tables), isOwn)
+	if len(others) == 0 {
+		return tables
+	}
+	return others
 }
 
 // enter selects the statement's database, and checks that planning it calls no function that could do harm.
