@@ -124,7 +124,10 @@ func (x *instance) due(in *state.InstanceStatus, step *trend.Summary, now time.T
 		listed[digest] = true
 		e := x.entry(digest, now)
 		e.heavy = e.heavy || heavy
-		if r := e.reasonToPlan(now, mean, heavy, x.ddl); r != notDue {
+
+		// A routine plan would take time from an examination, and replace the advice that it has already found.
+		r := e.reasonToPlan(now, mean, heavy, x.ddl)
+		if r >= changedSpeed || r != notDue && !x.examination.running {
 			jobs = append(jobs, job{e, r, mean})
 		}
 	}

@@ -167,3 +167,23 @@ func TestAStatementIsExaminedInEachDatabaseInWhichItRuns(t *testing.T) {
 		r.Wait()
 	})
 }
+
+func TestALongExaminationKeepsTheAdviceOfItsFirstStatements(t *testing.T) {
+	run(t, func(r *rig) {
+		r.operator = "Seq Scan"
+		r.called(lookup, 1000)
+		r.pass(time.Minute)
+		r.workload(true)
+		r.Wait()
+
+		x := r.instance("db")
+		x.examination.running = true
+		r.pass(heavyPeriod + time.Minute)
+		assert.True(t, x.copyEntries()[lookup].advised)
+
+		x.examination.running = false
+		attempts := r.attempts
+		r.pass(time.Minute)
+		assert.Greater(t, r.attempts, attempts)
+	})
+}
