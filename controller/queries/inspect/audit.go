@@ -171,7 +171,7 @@ func (x audit) read(ctx context.Context, c *cluster) (all []reading) {
 
 func (x audit) fetch(ctx context.Context, c *cluster, r *reading) {
 	if probe := c.policy.Spec.Probe; probe == nil || !probe.Inspect {
-		r.problem, r.remedy = "the policy does not let the agent read the server", "set spec.probe.inspect (see docs/inspection.md)"
+		r.problem, r.remedy = "the policy does not let the agent read the server", enableFeature(c.policy, "audit")
 		return
 	}
 	r.remedy = "check the pod, its agent and its probe with `kubectl mooring describe instance POD`"

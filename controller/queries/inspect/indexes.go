@@ -219,7 +219,7 @@ func (x audit) workload(ctx context.Context, c *cluster, m inventory.Member, wai
 	case state.Engine(spec.Engine) == state.MongoDB:
 		return nil, indexplan.Gap{Reason: "Mooring advises no new indexes for MongoDB"}
 	case spec.Probe == nil || !spec.Probe.Plans:
-		return nil, indexplan.Gap{Reason: unweighed + "the policy does not let the agent plan them", Remedy: "set spec.probe.plans"}
+		return nil, indexplan.Gap{Reason: unweighed + "the policy does not let the agent plan them", Remedy: enableFeature(c.policy, "plans")}
 	case spec.Statements != nil && spec.Statements.Text == v1alpha1.TextOff:
 		return nil, indexplan.Gap{Reason: unweighed + "the policy hides their texts", Remedy: "see spec.statements.text"}
 	}
@@ -244,6 +244,11 @@ func (x audit) workload(ctx context.Context, c *cluster, m inventory.Member, wai
 		return nil, indexplan.Gap{Reason: unweighed + reply.GetUnavailable()}
 	}
 	return reply, indexplan.Gap{}
+}
+
+// enableFeature is the remedy for a field of spec.probe that is off, which also needs grants.
+func enableFeature(policy *v1alpha1.DatabasePolicy, feature string) string {
+	return fmt.Sprintf("run `kubectl mooring login %s -n %s --features %s`", policy.Name, policy.Namespace, feature)
 }
 
 // AlignAdvice replaces the index advice for a statement of a pod by its part of the database's plan. If there is no
