@@ -116,7 +116,7 @@ func placeTable(title, kind string, places []query.PlaceCapacity, nameCell func(
 func instanceCapacityTable(instances []query.InstanceCapacity) dataTable {
 	t := dataTable{
 		title:   "Instances",
-		columns: []string{"Instance", "Load", "Resource", "Requested", "Limited", "Peak", "Taken", "Full"},
+		columns: []string{"Instance", "Type of load", "Resource", "Requested", "Limited", "Peak", "Taken", "Full"},
 	}
 
 	for _, in := range instances {

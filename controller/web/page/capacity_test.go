@@ -53,6 +53,7 @@ func TestCapacityPageAsksForItsScopeAndKeepsNamesAsText(t *testing.T) {
 	reply := &query.Capacity{
 		Time:      capacityTime,
 		Histories: []query.UsageHistory{history},
+		Instances: []query.InstanceCapacity{{Namespace: "shop", Pod: "orders-0"}},
 		Volumes: []query.VolumeCapacity{{
 			Directories: []string{history.Name},
 			Storage:     history.Usage,
@@ -89,4 +90,5 @@ func TestCapacityPageAsksForItsScopeAndKeepsNamesAsText(t *testing.T) {
 	require.Contains(t, html, "The storage of volume shop/orders-0:&lt;b&gt;data fills first: 2027-01-30 or later.")
 	require.Contains(t, html, `<path class="expected"`)
 	require.NotContains(t, html, "<b>data")
+	require.NotContains(t, html, ">Load<", "the browser sorts by a column of that name, and not by what fills first")
 }
