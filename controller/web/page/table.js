@@ -19,6 +19,7 @@ function arrange(root) {
 	for (const card of root.querySelectorAll(".tables")) {
 		const tabs = [...card.querySelectorAll("button[data-tab]")];
 		const chosen = tabs.find(tab => tab.dataset.tab === settings().get("tab")) ?? tabs[0];
+		if (!chosen) continue;
 		chosen.parentNode.hidden = false;
 		tabs.forEach(tab => tab.setAttribute("aria-current", tab === chosen));
 		card.querySelectorAll("section").forEach(s => { s.hidden = s.dataset.tab !== chosen.dataset.tab; });
