@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/statements/record"
 )
 
-// With MOORING_FILL_RECORDS="DIRECTORY MIB KEY...", the test binary fills stores for TestBenchRecords.
+// With MOORING_FILL_RECORDS="DIRECTORY MIB KEY...", the test binary fills stores for TestBenchReads.
 func TestMain(m *testing.M) {
 	args := strings.Fields(os.Getenv("MOORING_FILL_RECORDS"))
 	if len(args) < 3 {
@@ -32,27 +32,46 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// fill gives each instance a size of records: 200 statements of 50 clients, each with a trace context. They are written as
-// by an agent with the default limit. They all end in the last second, because a search omits what is older than the namespace.
-func fill(root string, bytes int64, keys []string) error {
-	const defaultBytes, perRound = 512 << 20, 500
-	var statements []record.Record
-	for i := range 200 {
-		text := fmt.Sprintf("select a.id, %sb.total from accounts a join ledger_%d b using (id) where a.id = ?", strings.Repeat("a.name, ", 20), i)
-		statements = append(statements, record.Record{
-			Kind: record.KindSlow, Class: record.KindRead, Operation: "select", Digest: fmt.Sprintf("%016x", rand.Uint64()), Statement: text,
-			Tables: sqltext.UsesOf(sqltext.PostgreSQL, text), Tags: state.Tags(fmt.Sprint("route=/r", i%20)), Database: "shop", Rows: 10,
+// ormStatements returns 1,500 statements that each join two of 150 tables.
+func ormStatements(random *rand.Rand) (all []record.Record) {
+	for i := range 1500 {
+		text := "select t.id"
+		for range 5 + random.IntN(30) {
+			text += fmt.Sprint(", t.field_", random.IntN(400))
+		}
+		text += fmt.Sprintf(" from entity_%d t join entity_%d u on u.id = t.owner where t.id = ?", i%150, random.IntN(150))
+
+		all = append(all, record.Record{
+			Kind: record.KindSlow, Class: record.KindRead, Operation: "select", Digest: fmt.Sprintf("%016x", random.Uint64()), Statement: text,
+			Tables: sqltext.UsesOf(sqltext.PostgreSQL, text), Tags: state.Tags(fmt.Sprint("route=/r", i%40)), Database: "shop",
 		})
 	}
+	return all
+}
+
+// fill gives each instance the same records of 300 clients, each with a trace context. They are written as by an agent with
+// the default limit. They start 15 minutes ago, and ten of them share each time.
+func fill(root string, bytes int64, keys []string) error {
+	const defaultBytes, perRound = 512 << 20, 500
+
+	random := rand.New(rand.NewPCG(1, 2))
+	statements := ormStatements(random)
+	popular := rand.NewZipf(random, 1.3, 2, uint64(len(statements)-1))
+
 	s, first := New(root, defaultBytes), keys[0]
-	now := time.Now().Add(-time.Second)
+	now := time.Now().Add(-15 * time.Minute)
 	for s.used[s.dirOf(first)].total() < bytes {
-		for range perRound {
-			r, client := statements[rand.N(len(statements))], rand.N(50)
-			now, r.DurationSeconds = now.Add(time.Microsecond), 0.1+rand.ExpFloat64()
-			r.Time, r.CPUSeconds, r.AsleepSeconds, r.FirstByteSeconds = now, r.DurationSeconds/4, r.DurationSeconds*3/4, r.DurationSeconds
-			r.User, r.Client = fmt.Sprint("user", client%5), fmt.Sprintf("10.0.0.%d:%d", client, 30000+rand.N(30000))
-			r.Traceparent = fmt.Sprintf("00-%016x%016x-%016x-01", rand.Uint64(), rand.Uint64(), rand.Uint64())
+		for i := range perRound {
+			if i%10 == 0 {
+				now = now.Add(time.Millisecond)
+			}
+
+			r, client := statements[popular.Uint64()], random.IntN(300)
+			r.Time, r.DurationSeconds, r.Rows = now, 0.1+random.ExpFloat64(), random.Uint64N(1000)
+			r.CPUSeconds, r.FirstByteSeconds = r.DurationSeconds*random.Float64(), r.DurationSeconds
+			r.AsleepSeconds = r.DurationSeconds - r.CPUSeconds
+			r.User, r.Client = fmt.Sprint("user", client%5), fmt.Sprintf("10.0.%d.%d:%d", client/200, client%200, 30000+random.IntN(30000))
+			r.Traceparent = fmt.Sprintf("00-%016x%016x-%016x-01", random.Uint64(), random.Uint64(), random.Uint64())
 			s.Keep(first, r)
 		}
 		if err := s.Flush(Round{Now: now}); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 )
 
@@ -55,11 +56,9 @@ func (f *filter) matchesStatement(s *statement, r *reader) (passes bool, lost st
 		return passes, lost
 	}
 
-	t, lost := r.textOf(s)
-	for u := range t.tables.All() {
-		if u.Matches(f.GetTable()) {
-			return true, ""
-		}
+	tables, lost := r.tablesOf(s)
+	if f.matchesTable(tables) {
+		return true, ""
 	}
 
 	// A change that was stored while its text was hidden may concern any table.
@@ -70,15 +69,24 @@ func (f *filter) matchesStatement(s *statement, r *reader) (passes bool, lost st
 	return false, lost
 }
 
+func (f *filter) matchesTable(tables sqltext.TableUses) bool {
+	for u := range tables.All() {
+		if u.Matches(f.GetTable()) {
+			return true
+		}
+	}
+	return false
+}
+
 // inGroup compares the dimensions of a statement with those of the selected group.
 func (f *filter) inGroup(s *statement, r *reader) (passes bool, lost string) {
-	var t text
+	var tables sqltext.TableUses
 	if _, byTable := f.GetGroup()[agentpb.ByTable]; byTable {
-		t, lost = r.textOf(s)
+		tables, lost = r.tablesOf(s)
 	}
 
 	for dimension, key := range f.GetGroup() {
-		values := valuesOf(dimension, s, t)
+		values := appendValues(nil, dimension, s, tables)
 		if values != nil && !slices.ContainsFunc(values, func(value string) bool { return isKey(value, key) }) {
 			return false, lost
 		}
@@ -107,8 +115,12 @@ func (f *filter) matchesSession(s *session) bool {
 		}
 	}
 
+	if !f.network.IsValid() {
+		return true
+	}
+
 	address, _ := netip.ParseAddr(hostOf(s)) // an invalid one is in no network
-	return !f.network.IsValid() || f.network.Contains(address)
+	return f.network.Contains(address)
 }
 
 func hostOf(s *session) string { return strings.Trim(s.client, "[]") }

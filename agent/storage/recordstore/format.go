@@ -50,37 +50,61 @@ func appendNumbers(dst []byte, all ...uint64) []byte {
 // decoder returns zero values after the end of its data.
 type decoder []byte
 
-func (d *decoder) number() uint64 {
-	n, size := binary.Uvarint(*d)
-	if size <= 0 {
-		size = len(*d)
+// numberAt returns the number at an offset, and the offset after it.
+func (d decoder) numberAt(at int) (n uint64, next int) {
+	if at < len(d) && d[at] < 0x80 {
+		return uint64(d[at]), at + 1
 	}
-	*d = (*d)[size:]
+
+	n, size := binary.Uvarint(d[at:])
+	if size <= 0 {
+		return 0, len(d)
+	}
+	return n, at + size
+}
+
+// bytesAt returns the offsets of the bytes whose length is at an offset.
+func (d decoder) bytesAt(at int) (start, end int) {
+	size, start := d.numberAt(at)
+	return start, start + int(min(size, uint64(len(d)-start)))
+}
+
+func (d *decoder) number() uint64 {
+	n, next := d.numberAt(0)
+	*d = (*d)[next:]
 	return n
 }
 
-func (d *decoder) signed() int64 {
-	n := d.number()
-	return int64(n>>1) ^ -int64(n&1) // as binary.AppendVarint encodes it
-}
-
 func (d *decoder) bytes() []byte {
-	size := d.number()
-	size = min(size, uint64(len(*d)))
-	content := (*d)[:size]
-	*d = (*d)[size:]
+	start, end := d.bytesAt(0)
+	content := (*d)[start:end]
+	*d = (*d)[end:]
 	return content
 }
 
 func (d *decoder) entry() (kind uint64, content decoder) {
-	kind = d.number()
-	return kind, d.bytes()
+	kind, at := d.numberAt(0)
+	start, end := d.bytesAt(at)
+	content = (*d)[start:end]
+	*d = (*d)[end:]
+	return kind, content
 }
 
-func (d *decoder) strings(all ...*string) {
-	for _, s := range all {
-		*s = string(d.bytes())
+// strings sets fields to the next strings, which share one of the pool.
+func (d *decoder) strings(pool *stringPool, fields []string) {
+	end := 0
+	for range fields {
+		_, end = d.bytesAt(end)
 	}
+	all := pool.of((*d)[:end])
+
+	at := 0
+	for i := range fields {
+		start, end := d.bytesAt(at)
+		fields[i] = all[start:end]
+		at = end
+	}
+	*d = (*d)[end:]
 }
 
 func microseconds(seconds float64) uint64 { return uint64(math.Round(max(0, seconds) * 1e6)) }
@@ -107,8 +131,11 @@ func appendStatement(dst []byte, r *record.Record, text uint64) []byte {
 	return appendNumbers(dst, text, flag(r.Drops))
 }
 
-func (d decoder) statement() (s statement) {
-	d.strings(&s.kind, &s.class, &s.digest, &s.operation, &s.code, &s.reason, (*string)(&s.tags), (*string)(&s.rules))
+func (d decoder) statement(pool *stringPool) statement {
+	var f [8]string
+	d.strings(pool, f[:])
+
+	s := statement{kind: f[0], class: f[1], digest: f[2], operation: f[3], code: f[4], reason: f[5], tags: state.Tags(f[6]), rules: record.Names(f[7])}
 	s.text = d.number()
 	s.drops = d.number() != 0
 	return s
@@ -123,9 +150,11 @@ func appendSession(dst []byte, r *record.Record) []byte {
 	return appendStrings(dst, r.User, r.Database, r.Role, r.Application, client, proxy)
 }
 
-func (d decoder) session() (s session) {
-	d.strings(&s.user, &s.database, &s.role, &s.application, &s.client, &s.proxy)
-	return s
+func (d decoder) session(pool *stringPool) session {
+	var f [6]string
+	d.strings(pool, f[:])
+
+	return session{user: f[0], database: f[1], role: f[2], application: f[3], client: f[4], proxy: f[5]}
 }
 
 func splitPort(address string) (host string, port uint64) {
@@ -183,13 +212,14 @@ func appendRecord(dst []byte, r *record.Record, start int64, statement, session 
 	return dst
 }
 
-func (d decoder) head(start int64) (h head) {
-	h.end = start + d.signed()
-	h.duration = int64(d.number())
-	h.statement = d.number()
-	h.session = d.number()
-	h.rest = d
-	return h
+func (d decoder) head(start int64) head {
+	offset, at := d.numberAt(0)
+	duration, at := d.numberAt(at)
+	statement, at := d.numberAt(at)
+	session, at := d.numberAt(at)
+
+	end := start + (int64(offset>>1) ^ -int64(offset&1)) // as binary.AppendVarint encodes it
+	return head{end: end, duration: int64(duration), statement: statement, session: session, rest: d[at:]}
 }
 
 // record returns the record without its instance.

@@ -22,11 +22,19 @@ type page struct {
 	// best has one record more than limit, to show whether another page follows.
 	best []ranked
 	// candidates are the records of the current segment that may join best.
-	candidates []head
+	candidates []candidate
+	// offered counts the candidates so far.
+	offered int
+}
+
+type candidate struct {
+	head
+	// order is that of reading.
+	order int
 }
 
 type ranked struct {
-	head
+	candidate
 	// record is nil while the head refers to the current segment.
 	record *record.Record
 	// textGap has a reason if the record lacks its text.
@@ -80,7 +88,8 @@ func (p *page) offer(h head, decode func(*ranked)) {
 		return
 	}
 
-	p.candidates = append(p.candidates, h)
+	p.offered++
+	p.candidates = append(p.candidates, candidate{head: h, order: p.offered})
 	if len(p.candidates) >= maxCandidates {
 		p.rank(decode)
 	}
@@ -92,13 +101,15 @@ func (p *page) rank(decode func(*ranked)) {
 		return
 	}
 
-	slices.SortStableFunc(p.candidates, p.compare)
-	for _, h := range p.candidates[:min(len(p.candidates), p.limit+1)] {
-		p.best = append(p.best, ranked{head: h})
+	compare := func(a, b candidate) int { return cmp.Or(p.compare(a.head, b.head), a.order-b.order) }
+
+	slices.SortFunc(p.candidates, compare)
+	for _, c := range p.candidates[:min(len(p.candidates), p.limit+1)] {
+		p.best = append(p.best, ranked{candidate: c})
 	}
 	p.candidates = p.candidates[:0]
 
-	slices.SortStableFunc(p.best, func(a, b ranked) int { return p.compare(a.head, b.head) })
+	slices.SortFunc(p.best, func(a, b ranked) int { return compare(a.candidate, b.candidate) })
 	p.best = slices.Delete(p.best, min(len(p.best), p.limit+1), len(p.best))
 
 	for i := range p.best {

@@ -10,49 +10,12 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 )
 
-const (
-	// maxFileBytes limits what is read of a file, and maxNumber the definitions of one type. No writer reaches either.
-	maxFileBytes = 32 << 20
-	maxNumber    = 2 * maxDefinitions
-)
-
-// definitions has those of one type in a segment, by their numbers.
-type definitions[T any] struct {
-	// all has nil for a definition that was in a damaged frame.
-	all []*T
-	// adrift is true while the number of the next definition is unknown.
-	adrift bool
-}
-
-func (d *definitions[T]) reset() {
-	clear(d.all)
-	*d = definitions[T]{all: d.all[:0]}
-}
-
-func (d *definitions[T]) add(decode func() T) {
-	if !d.adrift && len(d.all) < maxNumber {
-		d.all = append(d.all, new(decode()))
-	}
-}
-
-// seek sets the number of the next definition.
-func (d *definitions[T]) seek(number uint16) {
-	d.adrift = int(number) < len(d.all) || number > maxNumber
-	for !d.adrift && len(d.all) < int(number) {
-		d.all = append(d.all, nil)
-	}
-}
-
-// at returns nil for a definition that is lost.
-func (d *definitions[T]) at(number uint64) *T {
-	if number >= uint64(len(d.all)) {
-		return nil
-	}
-	return d.all[number]
-}
+// maxFileBytes limits what is read of a file. No writer reaches it.
+const maxFileBytes = 32 << 20
 
 // reader decodes one segment at a time, and reuses its memory for the next.
 type reader struct {
@@ -65,6 +28,7 @@ type reader struct {
 	view       view
 	statements definitions[statement]
 	sessions   definitions[session]
+	pool       stringPool
 	// damagedSince is where the damage starts that no record has followed yet, or zero.
 	damagedSince time.Time
 	// damaged is true if a part of the segment could not be read.
@@ -148,9 +112,9 @@ func (r *reader) decode(payload []byte, visit func(head)) {
 				r.sessions.seek(p.sessions)
 			}
 		case statementEntry:
-			r.statements.add(content.statement)
+			r.statements.add(content.statement(&r.pool))
 		case sessionEntry:
-			r.sessions.add(content.session)
+			r.sessions.add(content.session(&r.pool))
 		case recordEntry:
 			h := content.head(r.view.start)
 			r.lastEnd = h.end
@@ -185,10 +149,10 @@ func (r *reader) endDamage(until time.Time) {
 	r.damagedSince = time.Time{}
 }
 
-// textOf returns the reason if a statement's text is missing from its file. A hidden text is empty.
-func (r *reader) textOf(s *statement) (t text, lost string) {
+// storedText returns the reason if a statement's text is missing from its file. A hidden text is empty.
+func (r *reader) storedText(s *statement) (_ decoder, lost string) {
 	if s.text == 0 || r.noText {
-		return t, ""
+		return nil, ""
 	}
 	if r.textsLost == "" {
 		r.textsLost = r.readTexts()
@@ -196,11 +160,24 @@ func (r *reader) textOf(s *statement) (t text, lost string) {
 
 	stored := r.texts.at(s.text - 1)
 	if stored == nil {
-		return t, r.textsLost
+		return nil, r.textsLost
 	}
-	d := *stored
-	d.strings(&t.statement, (*string)(&t.tables))
-	return t, ""
+	return *stored, ""
+}
+
+// textOf is storedText, decoded.
+func (r *reader) textOf(s *statement) (t text, lost string) {
+	d, lost := r.storedText(s)
+	t.statement = r.pool.of(d.bytes())
+	t.tables = sqltext.TableUses(r.pool.of(d.bytes()))
+	return t, lost
+}
+
+// tablesOf is a cheaper textOf.
+func (r *reader) tablesOf(s *statement) (_ sqltext.TableUses, lost string) {
+	d, lost := r.storedText(s)
+	d.bytes() // the statement
+	return sqltext.TableUses(r.pool.of(d.bytes())), lost
 }
 
 // readTexts returns the reason for any text that it does not find.
@@ -237,7 +214,7 @@ func (r *reader) decodeTexts(payload []byte) {
 				r.texts.seek(p.texts)
 			}
 		case textEntry:
-			r.texts.add(func() decoder { return content })
+			r.texts.add(content)
 		}
 	}
 }

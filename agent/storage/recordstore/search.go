@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -102,16 +103,22 @@ func newSearch(q Query) *search {
 		untilMicros: q.Until.UnixMicro(),
 		gaps:        gapList{since: q.Since, until: q.Until},
 		page:        newPage(q),
-		groups:      groups{by: q.GroupBy},
+		groups:      newGroups(q.GroupBy),
 	}
 	x.reader = reader{noText: q.NoText, miss: x.gaps.add}
 
 	return x
 }
 
-// canSkip reports whether none of the records in a span can be on the page, and their number is not needed.
+// canSkip reports whether the records of a span are outside the period, or are neither on the page nor counted.
 func (x *search) canSkip(records span) bool {
-	return x.Uncounted && len(x.GroupBy) == 0 && records.known && !x.page.overlaps(records)
+	switch {
+	case !records.known:
+		return false
+	case records.lastEnd < x.sinceMicros, !x.Running && records.firstEnd >= x.untilMicros:
+		return true
+	}
+	return x.Uncounted && len(x.GroupBy) == 0 && !x.page.overlaps(records)
 }
 
 // needs reports whether a segment can have a part of the answer.
@@ -247,6 +254,7 @@ func (x *search) decodeRanked(r *ranked) {
 func (x *search) result() Result {
 	records, more := x.page.records()
 	result := Result{Matched: x.matched, More: more, Groups: x.groups.list()}
+	result.Records = slices.Grow(result.Records, len(records))
 
 	for _, r := range records {
 		result.Records = append(result.Records, *r.record)
