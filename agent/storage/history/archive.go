@@ -31,8 +31,9 @@ const (
 	slowRound, stopTimeout = time.Minute, 3 * time.Second
 	// reportCorruptFor is how long a corrupt file is reported.
 	reportCorruptFor = time.Hour
-	// maxReaders limits the memory for stored steps.
-	maxReaders = 2
+	// maxReaders limits the memory for stored steps, and maxSearches that for searches of records. They are apart, so that
+	// no diagnosis waits for a long search.
+	maxReaders, maxSearches = 2, 2
 )
 
 // Config holds the settings and the sources of an Archive.
@@ -60,12 +61,12 @@ type Config struct {
 
 // Archive is the history of a node's instances. It is safe for concurrent use.
 type Archive struct {
-	cfg     Config
-	disk    disk
-	catalog catalog
-	records *recordstore.Store
-	readers chan struct{}
-	timeout time.Duration
+	cfg               Config
+	disk              disk
+	catalog           catalog
+	records           *recordstore.Store
+	readers, searches chan struct{}
+	timeout           time.Duration
 	// hidden has the keys whose texts are to be removed although their instance is not running.
 	hidden sync.Map
 	// busySince is the start of the round in progress, and failure the error of the last flush.
@@ -84,7 +85,7 @@ func New(c Config) *Archive {
 	return &Archive{
 		cfg: c, disk: disk{root: filepath.Join(c.StateDir, Dir, version)}, timeout: readTimeout,
 		catalog: catalog{byDir: map[string]trend.Identity{}}, readers: make(chan struct{}, maxReaders),
-		records: newRecords(&c),
+		records: newRecords(&c), searches: make(chan struct{}, maxSearches),
 	}
 }
 

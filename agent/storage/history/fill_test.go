@@ -16,29 +16,39 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 )
 
-// TestMain lets make bench-node fill the state directory of a stopped agent.
+// TestMain lets benchmarks fill the state directory of a stopped agent. MOORING_FILL_LENGTH defaults to that of a baseline.
 func TestMain(m *testing.M) {
-	if dir := os.Getenv("MOORING_FILL_STATE_DIR"); dir == "" {
+	dir := os.Getenv("MOORING_FILL_STATE_DIR")
+	if dir == "" {
 		m.Run()
-	} else if err := fill(dir, time.Now()); err != nil {
+		return
+	}
+
+	length, err := time.ParseDuration(cmp.Or(os.Getenv("MOORING_FILL_LENGTH"), baseline.String()))
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	err = fill(dir, time.Now(), length)
+	if err != nil {
 		log.Fatal(err)
 	}
 }
 
-// fill extends the history of each instance back to a full baseline and a full profile.
-func fill(stateDir string, now time.Time) error {
+// fill extends the history of each instance back to a length and a full profile.
+func fill(stateDir string, now time.Time, length time.Duration) error {
 	w := newWriter(New(Config{StateDir: stateDir}))
 	_, err := w.retention.scan()
 	if len(w.catalog.all()) == 0 {
 		return errors.Join(err, fmt.Errorf("%q has no history: let the agent run for a minute", stateDir))
 	}
 	for _, x := range w.catalog.all() {
-		err = errors.Join(err, w.fillInstance(x, now))
+		err = errors.Join(err, w.fillInstance(x, now, length))
 	}
 	return err
 }
 
-func (w *writer) fillInstance(x trend.Identity, now time.Time) error {
+func (w *writer) fillInstance(x trend.Identity, now time.Time, length time.Duration) error {
 	steps, err := w.stepsBetween(x.Key, now.Add(-baseline), now, false)
 	days, daysErr := w.completedDays(x.Key, now)
 	if err := cmp.Or(err, daysErr); err != nil || len(steps) == 0 {
@@ -48,7 +58,7 @@ func (w *writer) fillInstance(x trend.Identity, now time.Time) error {
 	step = trend.Merge(slices.Repeat([]trend.Summary{step}, max(1, int(time.Minute/step.Length))), trend.StepDigests)
 	step.Changes, step.Restarts = nil, 0
 	b := batch{dir: w.disk.dirOf(x.Key), files: map[file]records{}}
-	for step.Start = steps[0].Start; now.Sub(step.Start) < baseline; {
+	for step.Start = steps[0].Start; now.Sub(step.Start) < length; {
 		step.Start = step.Start.Add(-step.Length)
 		err = errors.Join(err, b.addStep(&w.encoder, step, nil))
 	}
@@ -59,14 +69,17 @@ func (w *writer) fillInstance(x trend.Identity, now time.Time) error {
 			err = errors.Join(err, b.addDay(d))
 		}
 	}
-	return errors.Join(err, w.writeFiles(b))
+
+	x.First = step.Start
+	w.catalog.set(b.dir, trend.Identity{}) // otherwise save keeps the earlier value
+	return errors.Join(err, w.writeFiles(b), w.catalog.save(b.dir, x))
 }
 
 func TestAnAgentLoadsAFilledHistory(t *testing.T) {
 	n := newNode(t, t.TempDir())
 	n.run(time.Minute)
 	n.restart()
-	require.NoError(t, fill(n.cfg.StateDir, n.now))
+	require.NoError(t, fill(n.cfg.StateDir, n.now, baseline))
 	n.run(21 * time.Second)
 	h, err := n.cfg.Book.HistoryWithRestored(key)
 	require.NoError(t, err)

@@ -48,7 +48,7 @@ func (a *Archive) Plans(ctx context.Context, q Query) ([]*agentpb.ExecutionPlan,
 	if q.NoText {
 		return nil, nil
 	}
-	return fromDisk(ctx, a, func() ([]*agentpb.ExecutionPlan, error) {
+	return fromDisk(ctx, a, a.readers, func() ([]*agentpb.ExecutionPlan, error) {
 		byKey := map[string]*agentpb.ExecutionPlan{}
 		files, err := listFiles(a.disk.dirOf(q.Key), textsFile)
 		for _, f := range files {

@@ -40,21 +40,21 @@ type Query struct {
 }
 
 // fromDisk runs read unless the disk is too slow. A read that hangs keeps its place, so goroutines cannot pile up.
-func fromDisk[T any](ctx context.Context, a *Archive, read func() (T, error)) (none T, _ error) {
+func fromDisk[T any](ctx context.Context, a *Archive, places chan struct{}, read func() (T, error)) (none T, _ error) {
 	if a.cfg.MaxBytes == 0 {
 		return none, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	select {
-	case a.readers <- struct{}{}:
+	case places <- struct{}{}:
 	case <-ctx.Done():
 		return none, ErrUnreadable
 	}
 	var result T
 	done := make(chan error, 1)
 	go func() {
-		defer func() { <-a.readers }()
+		defer func() { <-places }()
 		var err error
 
 		result, err = read()
@@ -95,7 +95,7 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 		recent = len(fine) > 0 && fine[0].Start.Before(q.From)
 	}
 	hasWeek := len(h.Days) > 0 && h.Days[len(h.Days)-1].From.Before(q.To)
-	stored, err := fromDisk(ctx, a, func() (p Period, err error) {
+	stored, err := fromDisk(ctx, a, a.readers, func() (p Period, err error) {
 		if !recent {
 			p.History, err = a.storedSteps(q)
 		}
@@ -143,7 +143,7 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 
 // Incidents is like Read without the steps.
 func (a *Archive) Incidents(ctx context.Context, q Query) ([]incidents.Incident, error) {
-	stored, err := fromDisk(ctx, a, func() ([]incidents.Incident, error) { return a.storedIncidents(q) })
+	stored, err := fromDisk(ctx, a, a.readers, func() ([]incidents.Incident, error) { return a.storedIncidents(q) })
 	return a.withRecent(q, stored), err
 }
 
@@ -162,6 +162,11 @@ func (a *Archive) stepsBetween(key string, from, to time.Time, coarse bool) (ste
 	d := newStepDecoder(from, to)
 	for _, f := range files {
 		d.steps = d.steps[:0]
+		d.firstRecord = from
+		if f.kind == stepsFile { // its records have several steps
+			d.firstRecord = from.Truncate(minutesFile.span())
+		}
+
 		err = cmp.Or(err, a.disk.read(f, d.visit))
 		if f.kind == minutesFile && coarse {
 			steps = fillGaps(steps, Coarsen(d.steps, coarseStep))

@@ -87,7 +87,7 @@ func (a *Archive) SearchRecords(ctx context.Context, q recordstore.Query) record
 	limited, cancel := context.WithTimeout(ctx, allowed*3/4)
 	defer cancel()
 
-	result, _ := fromDisk(ctx, a, func() (*recordstore.Result, error) { // it logs the error, which is also a gap
+	result, _ := fromDisk(ctx, a, a.searches, func() (*recordstore.Result, error) { // it logs the error, which is also a gap
 		result, err := a.records.Search(limited, q)
 		return &result, err
 	})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
@@ -43,14 +44,29 @@ func TestARareRecordDoesNotWaitForTheNextRound(t *testing.T) {
 	})
 }
 
+func TestSearchesDoNotDelayTheHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := archiveWithRecords(t)
+		a.cfg.Incidents = func(string) []incidents.Incident { return nil }
+		for range maxSearches {
+			a.searches <- struct{}{}
+		}
+
+		start := time.Now()
+		_, err := a.Read(t.Context(), Query{From: start.Add(-time.Hour), To: start})
+		require.NoError(t, err)
+		require.Zero(t, time.Since(start))
+	})
+}
+
 func TestASearchBlamesTheDiskOnlyIfThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := archiveWithRecords(t)
 		a.records.Keep("a", record.Record{Time: time.Now(), Kind: record.KindSlow})
 		reasonWithReadersBusyFor := func(d time.Duration) string {
-			for range maxReaders {
-				a.readers <- struct{}{}
-				time.AfterFunc(d, func() { <-a.readers })
+			for range maxSearches {
+				a.searches <- struct{}{}
+				time.AfterFunc(d, func() { <-a.searches })
 			}
 			q := recordstore.Query{Key: "a", Since: time.Now().Add(-time.Hour), Until: time.Now().Add(time.Hour)}
 			return a.SearchRecords(t.Context(), q).Gaps[0].Reason

@@ -97,7 +97,7 @@ type stepDecoder struct {
 
 // newStepDecoder skips the steps that do not start in the given period.
 func newStepDecoder(from, to time.Time) *stepDecoder {
-	return &stepDecoder{from: from, to: to, firstRecord: from.Truncate(minutesFile.span()), byTypes: map[string]*gob.Decoder{}}
+	return &stepDecoder{from: from, to: to, firstRecord: from, byTypes: map[string]*gob.Decoder{}}
 }
 
 func (d *stepDecoder) visit(key, value []byte) (err error) {
