@@ -21,6 +21,8 @@ type Records struct {
 	// Matched also counts the records beyond the limit.
 	Matched uint64   `json:"matched"`
 	Records []Record `json:"records,omitempty"`
+	// Packed replaces Records if the search is uncounted. EachPage converts it.
+	Packed *PackedRecords `json:"packed,omitempty"`
 	// Next is the cursor of the following page, if there is one.
 	Next string `json:"next,omitempty"`
 	// Groups replace Records if GroupBy is set.

@@ -27,13 +27,18 @@ func EachPage(ctx context.Context, ask RecordSource, spec v1alpha1.DiagnosticQue
 	})
 	group.Go(func() error {
 		for page := range pages {
+			err := page.unpack()
+			if err != nil {
+				return err
+			}
+
 			if summary == nil {
 				summary = new(*page)
 			} else {
 				summary.addFailures(page)
 			}
 
-			err := visit(page)
+			err = visit(page)
 			if err != nil {
 				return err
 			}
@@ -60,18 +65,20 @@ func fetchPages(ctx context.Context, ask RecordSource, spec v1alpha1.DiagnosticQ
 			return err
 		}
 
+		limit -= page.length()
+		next := page.Next
+
 		select {
 		case pages <- page:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 
-		limit -= len(page.Records)
-		if limit <= 0 || page.Next == "" {
+		if limit <= 0 || next == "" {
 			return nil
 		}
 
-		spec.Records.Cursor = page.Next
+		spec.Records.Cursor = next
 		spec.Records.Uncounted = true
 	}
 }

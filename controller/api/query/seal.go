@@ -26,8 +26,17 @@ func Seal(publicKey []byte, reply any) ([]byte, error) {
 	if err != nil {
 		return nil, errors.New("spec.publicKey is not a P-256 key: create queries with kubectl mooring")
 	}
+
+	level := gzip.DefaultCompression
+	if page, ok := reply.(*Records); ok && page.Packed != nil { // only its base64 is left to compress
+		level = gzip.HuffmanOnly
+	}
+
 	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
+	w, err := gzip.NewWriterLevel(&b, level)
+	if err != nil {
+		return nil, err
+	}
 	if err := errors.Join(json.NewEncoder(w).Encode(reply), w.Close()); err != nil {
 		return nil, fmt.Errorf("encode the reply: %w", err)
 	}

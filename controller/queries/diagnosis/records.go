@@ -47,9 +47,17 @@ type found struct {
 	errs    []error
 }
 
-// HandleRecords is Records as a responder.Handler.
+// HandleRecords is Records as a responder.Handler. It packs the later pages of an export.
 func (s Service) HandleRecords(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	return s.Records(ctx, namespace, spec)
+	reply, err := s.Records(ctx, namespace, spec)
+	if err != nil {
+		return nil, err
+	}
+
+	if spec.Records != nil && spec.Records.Uncounted {
+		return reply, reply.Pack()
+	}
+	return reply, nil
 }
 
 // Records answers a query of that type.

@@ -116,9 +116,9 @@ func (s *stores) search(t *testing.T, podName string, search v1alpha1.RecordSear
 		objects = append(objects, p)
 	}
 	service := Service{inventory.New(fixture.Client(objects...), s, inventory.AgentLocation{}), s}
-	reply, err := service.Records(t.Context(), "db", spec{Type: v1alpha1.QueryRecords, Pod: podName, Records: &search})
+	reply, err := service.HandleRecords(t.Context(), "db", spec{Type: v1alpha1.QueryRecords, Pod: podName, Records: &search})
 	require.NoError(t, err)
-	return reply
+	return reply.(*query.Records)
 }
 
 func describePath(p *query.Path) string {
