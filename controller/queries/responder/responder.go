@@ -30,8 +30,9 @@ const (
 	retryInterval = 2 * time.Second
 	// maxHandlers limits the memory for the work on replies.
 	maxHandlers = 8
-	// namespaceSlots keeps one namespace from occupying all handlers.
-	namespaceSlots = 4
+	// namespaceSlots keeps one namespace from occupying all handlers, and typeSlots one type of query, such as long
+	// searches, from occupying all of those.
+	namespaceSlots, typeSlots = 6, 4
 )
 
 // Handler returns the reply for a user with access to the namespace, or to all if that is empty. The user also sees
@@ -92,7 +93,7 @@ func (r *Responder) watch(ctx context.Context) error {
 			exists, stop := context.WithCancel(ctx)
 			serving[name] = stop
 			wg.Go(func() { r.expire(exists, name) })
-			wg.Go(func() { share.admit(exists, func() { r.answer(exists, name, share) }) })
+			wg.Go(func() { r.answer(exists, name, share) })
 		}
 	}
 	return nil
@@ -110,20 +111,30 @@ func (r *Responder) expire(ctx context.Context, name types.NamespacedName) {
 
 // answer writes the status of a query.
 func (r *Responder) answer(ctx context.Context, name types.NamespacedName, share *share) {
-	err := r.writeStatus(ctx, name, share)
+	err := r.admit(ctx, name, share)
 	if client.IgnoreNotFound(err) != nil && ctx.Err() == nil {
 		r.Log.Warn("cannot answer a query", "component", "query", "name", name.String(), "err", err)
 	}
 }
 
-func (r *Responder) writeStatus(ctx context.Context, name types.NamespacedName, share *share) error {
-	q := &v1alpha1.DiagnosticQuery{}
+// admit calls writeStatus when it is the query's turn.
+func (r *Responder) admit(ctx context.Context, name types.NamespacedName, share *share) error {
+	err := share.replies.Wait(ctx)
+	if err != nil {
+		return err
+	}
 
-	err := r.Client.Get(ctx, name, q)
+	q := &v1alpha1.DiagnosticQuery{}
+	err = r.Client.Get(ctx, name, q)
 	if err != nil || query.Answered(q) {
 		return err
 	}
 
+	share.inSlot(ctx, q.Spec.Type, func() { err = r.writeStatus(ctx, q, share) })
+	return err
+}
+
+func (r *Responder) writeStatus(ctx context.Context, q *v1alpha1.DiagnosticQuery, share *share) (err error) {
 	patch := client.MergeFrom(q.DeepCopy())
 	share.handlers.do(ctx, func() { q.Status.Reply, err = r.reply(ctx, q) })
 	if err != nil {

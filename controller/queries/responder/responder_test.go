@@ -135,6 +135,21 @@ func TestABusyNamespaceDoesNotDelayAnother(t *testing.T) {
 	})
 }
 
+func TestLongQueriesDoNotDelayThoseOfAnotherType(t *testing.T) {
+	withResponder(t, func(t *testing.T, c client.Client) {
+		for range 3 * maxHandlers {
+			require.NoError(t, c.Create(t.Context(), &v1alpha1.DiagnosticQuery{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", GenerateName: "q-"}, Spec: spec{Type: "Inspect", Pod: "hung"},
+			}))
+		}
+		synctest.Wait()
+
+		start := time.Now()
+		require.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top"}, new(string)))
+		require.Less(t, time.Since(start), 100*time.Millisecond)
+	})
+}
+
 func TestLargeRepliesAreLimitedAndDoNotDelaySmallOnes(t *testing.T) {
 	withResponder(t, func(t *testing.T, c client.Client) {
 		const replies, size = 40, 500 << 10

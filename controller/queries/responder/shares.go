@@ -2,8 +2,11 @@ package responder
 
 import (
 	"context"
+	"sync"
 
 	"golang.org/x/time/rate"
+
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // Replies pass through etcd, so their rates are limited. The bursts let an export of 100,000 records, or a team that
@@ -31,8 +34,10 @@ type shares struct {
 // share is what one namespace may use.
 type share struct {
 	*shares
-	slots   semaphore
-	replies *rate.Limiter
+	slots semaphore
+	// slotsByType has a semaphore for each v1alpha1.QueryType.
+	slotsByType sync.Map
+	replies     *rate.Limiter
 	// ownBytes limits the namespace's large replies.
 	ownBytes *rate.Limiter
 }
@@ -59,14 +64,10 @@ func (s *shares) of(namespace string) *share {
 	return s.byNamespace[namespace]
 }
 
-// admit calls answer when the namespace may have another reply, unless ctx ends first.
-func (s *share) admit(ctx context.Context, answer func()) {
-	s.slots.do(ctx, func() {
-		err := s.replies.Wait(ctx)
-		if err == nil {
-			answer()
-		}
-	})
+// inSlot calls f when the namespace may have another query of a type in progress, unless ctx ends first.
+func (s *share) inSlot(ctx context.Context, t v1alpha1.QueryType, f func()) {
+	ofType, _ := s.slotsByType.LoadOrStore(t, make(semaphore, typeSlots))
+	ofType.(semaphore).do(ctx, func() { s.slots.do(ctx, f) })
 }
 
 // awaitWrite waits until a reply of this size may be stored.
