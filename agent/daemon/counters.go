@@ -86,14 +86,40 @@ func countersToPB(snap *state.Snapshot, only string, text int) *agentpb.Counters
 	r := &agentpb.CountersReply{Time: whole.Time, NodeName: whole.NodeName, Version: whole.Version, Probe: whole.Probe}
 	for i := range snap.Instances {
 		if in := &snap.Instances[i]; only == "" || in.ID == only {
-			sample := trend.SampleOf(snap, in)
-			if in.Active != nil {
-				sample.Digests = slices.DeleteFunc(sample.Digests, func(d trend.Digest) bool { return slices.Contains(in.Active.Digests, d.ID) })
-			}
-			r.Instances = append(r.Instances, sampleToPB(sample, text))
+			r.Instances = append(r.Instances, sampleToPB(withoutOwnDigests(trend.SampleOf(snap, in), in), text))
 		}
 	}
 	return r
+}
+
+// withoutOwnDigests removes the statements of the active probe.
+func withoutOwnDigests(s trend.Sample, in *state.InstanceStatus) trend.Sample {
+	if in.Active != nil {
+		s.Digests = slices.DeleteFunc(s.Digests, func(d trend.Digest) bool { return slices.Contains(in.Active.Digests, d.ID) })
+	}
+	return s
+}
+
+// liveCountersReply adds an earlier reading if that is requested and known, so that top need not wait for a second one.
+func (a *Agent) liveCountersReply(snap *state.Snapshot, in *state.InstanceStatus, withEarlier bool) *agentpb.DiagnoseReply {
+	reply := &agentpb.DiagnoseReply{Counters: countersToPB(snap, in.ID, defaultTextBytes)}
+	if !withEarlier {
+		return reply
+	}
+
+	earlier, known := a.trends.SampleBefore(in.ID, snap.Time)
+	if !known {
+		return reply
+	}
+
+	// It needs no texts, and the policy may have hidden them since.
+	earlier.Running = nil
+	reply.CountersBefore = &agentpb.CountersReply{
+		Time:      timeToPB(earlier.Time),
+		Probe:     &agentpb.Probe{Lost: earlier.Lost.ByReason()},
+		Instances: []*agentpb.Counters{sampleToPB(withoutOwnDigests(earlier, in), 0)},
+	}
+	return reply
 }
 
 func sampleToPB(s trend.Sample, text int) *agentpb.Counters {

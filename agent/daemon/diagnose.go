@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/peer"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -31,11 +32,19 @@ func (s *Server) Diagnose(ctx context.Context, r *agentpb.DiagnoseRequest) (*age
 	} else if err != nil {
 		return nil, err
 	}
-	reply, err := s.agent.diagnose(ctx, snap, r)
+
+	request, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
+	if err != nil {
+		return nil, statusOf(reject.Invalid(err))
+	}
+
+	// A team that looks at one incident sends equal requests, which share the work. Reading the history has its own timeout.
+	key := fmt.Sprintf("%t %t %s", onLocalSocket(ctx), usesKubectl(ctx), request)
+	reply, err, _ := s.diagnoses.Do(key, func() (any, error) { return s.agent.diagnose(context.WithoutCancel(ctx), snap, r) })
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	return reply, nil
+	return reply.(*agentpb.DiagnoseReply), nil
 }
 
 func (a *Agent) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
@@ -44,7 +53,7 @@ func (a *Agent) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.D
 	in, _ := snap.Find(x.ID) // its error lists the instances of all namespaces
 	switch live := r.GetCounters() && r.Until == nil; {
 	case live && found && in != nil:
-		return &agentpb.DiagnoseReply{Counters: countersToPB(snap, in.ID, defaultTextBytes)}, nil
+		return a.liveCountersReply(snap, in, r.GetDetail()), nil
 	case live:
 		return nil, reject.Refused(fmt.Errorf("the agent finds no database server in pod %q", r.GetPod()))
 	case !found:
@@ -79,8 +88,10 @@ func (a *Agent) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.D
 		t.Incomplete = err != nil
 		return &agentpb.DiagnoseReply{Timeline: t}, nil
 	case r.GetCounters():
+		q.StepsOnly = true
 		return a.storedCountersReply(ctx, q)
 	case r.GetLoadOnly():
+		q.StepsOnly = true
 		p, err := a.archive.Read(ctx, q)
 		if err != nil && len(p.Points) == 0 { // otherwise the missing steps show as a gap
 			return nil, reject.Refused(err)

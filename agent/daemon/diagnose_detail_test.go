@@ -1,12 +1,6 @@
 package daemon
 
 import (
-	"context"
-	"encoding/json"
-	"fmt"
-	"io"
-	"log/slog"
-	"math/rand/v2"
 	"net"
 	"strings"
 	"testing"
@@ -19,10 +13,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
-	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
-	"github.com/mooring-dev/mooring/agent/storage/history"
-	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 func TestDetailHasTrendsAndTheCPULimit(t *testing.T) {
@@ -82,54 +72,4 @@ func TestOnlyTheLocalSocketDiagnosesAServerOutsideAPod(t *testing.T) {
 	}
 	require.NoError(t, diagnose(&net.UnixAddr{Net: "unix"}))
 	require.ErrorContains(t, diagnose(&net.TCPAddr{}), "no history")
-}
-
-// storedDay returns an archive whose disk has 30 hours of an instance with 60 digests.
-func storedDay(b *testing.B, end time.Time) (*history.Archive, trend.Identity) {
-	config := history.Config{
-		StateDir: b.TempDir(), MaxBytes: 1 << 30, Book: trend.NewBook(), Log: slog.New(slog.DiscardHandler),
-		Incidents: func(string) []incidents.Incident { return nil },
-	}
-	stopped, stop := context.WithCancel(b.Context())
-	stop()
-	var digests [60]state.Digest
-	var total state.TimeSplit
-	for n := range 3601 {
-		for i := range digests {
-			d, t := &digests[i], state.TimeSplit{CPU: rand.N(time.Second), Disk: rand.N(time.Second), Asleep: rand.N(time.Second)}
-			d.ID, d.Text, d.Time, total = fmt.Sprint(i), strings.Repeat("column, ", 38), d.Time.Plus(t), total.Plus(t)
-			d.Duration = state.Distribution{Count: d.Calls() + 1 + rand.Uint64N(5000), Sum: d.Time.Total()}
-		}
-		snap, copied := busy(end.Add(time.Duration(n-3600)*trend.MaxGap), 30*n), digests
-		snap.Instances = snap.Instances[:1]
-		snap.Instances[0].Statements.Digests, snap.Instances[0].Statements.Time = copied[:], total
-
-		config.Book.Add(snap)
-		if n%60 == 0 {
-			history.New(config).Run(stopped) // stores the steps in memory
-		}
-	}
-	x := config.Book.Identities()[0]
-	config.Book = trend.NewBook()
-	return history.New(config), x
-}
-
-// BenchmarkDayPage measures a day of history from the disk to HTML, without the API server. Run it with make bench-ui.
-func BenchmarkDayPage(b *testing.B) {
-	end := time.Now().Truncate(time.Minute)
-	archive, x := storedDay(b, end)
-	q := history.Query{Identity: x, From: end.Add(-24 * time.Hour), To: end}
-	for b.Loop() {
-		p, err := archive.Read(b.Context(), q)
-		require.NoError(b, err)
-		r := detailReply(p.History, explain.Explain(p.History, explain.Options{Now: end, Since: end.Sub(q.From)}), "")
-		require.GreaterOrEqual(b, len(r.Steps), 144)
-		sent, err := json.Marshal(query.Reply{Instances: []query.Instance{{Diagnosis: query.Message[*agentpb.DiagnoseReply]{Value: r}}}})
-		require.NoError(b, err)
-		var received page.Period
-		require.NoError(b, json.Unmarshal(sent, &received))
-		require.NoError(b, page.Export(io.Discard, q.From, q.To, end, &received))
-	}
-	took := b.Elapsed().Seconds() / float64(b.N)
-	fmt.Printf(`{"name":"ui/day-page","value":%.3g,"unit":"s","goal":1,"ok":%t}`+"\n", took, took <= 1)
 }

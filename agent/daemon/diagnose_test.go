@@ -13,6 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
 var diagnosisStart = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -122,4 +123,30 @@ func TestCountersOfAPastWindow(t *testing.T) {
 	require.EqualValues(t, 300, reply.Counters.Time.Seconds-reply.CountersBefore.Time.Seconds)
 	require.EqualValues(t, 30000, reply.Counters.Instances[0].Digests[0].Counts.Calls)
 	require.InEpsilon(t, 37*time.Millisecond, histogramAt(37*time.Millisecond).Quantile(0.99), 0.003)
+}
+
+func TestLiveCountersComeWithAnEarlierReading(t *testing.T) {
+	a := bareAgent(t)
+	s := NewServer(a, nil)
+
+	for second := range 25 {
+		snap := busy(diagnosisStart.Add(time.Duration(second)*time.Second), second)
+		snap.Instances[0].Namespace, snap.Instances[0].Pod = "shop", "orders-0"
+		a.trends.Add(snap)
+		a.snapshots.Publish(snap)
+		if second < 10 { // the instance has no history yet
+			continue
+		}
+
+		reply, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{Namespace: "shop", Pod: "orders-0", Counters: true, Detail: true})
+		require.NoError(t, err)
+		require.InDelta(t, 8, reply.Counters.Time.Seconds-reply.CountersBefore.Time.Seconds, 5)
+		require.NotRegexp(t, `SELECT|select \?`, reply.CountersBefore.String())
+
+		frame := screen.Build(screen.Samples(reply.CountersBefore), screen.Samples(reply.Counters), 1, "load")
+		require.InDelta(t, 100, frame.Digests[0].Calls, 1e-6)
+		require.Contains(t, frame.Digests[0].Text, "SELECT")
+		require.Len(t, frame.Running, 1)
+		require.Zero(t, frame.Partial, "the earlier losses do not count")
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/singleflight"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -42,6 +43,8 @@ type Server struct {
 	witness *reach.Witness
 	slots   *requestSlots
 	passes  *grants.Passes
+	// diagnoses has those in progress.
+	diagnoses singleflight.Group
 }
 
 // NewServer returns a Server for the given Agent.

@@ -11004,7 +11004,8 @@ type DiagnoseRequest struct {
 	NotBefore *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
 	// no_text is true if the pod's policy hides statement texts. It applies to an instance that is not running.
 	NoText bool `protobuf:"varint,9,opt,name=no_text,json=noText,proto3" json:"no_text,omitempty"`
-	// detail requests more digests with their whole texts, and the fields that only the web UI shows.
+	// detail requests more digests with their whole texts, and the fields that only the web UI shows. With the current
+	// counters, it requests a reading from a few seconds earlier.
 	Detail bool `protobuf:"varint,120,opt,name=detail,proto3" json:"detail,omitempty"`
 	// digest restricts the steps and digests of a detailed reply to one statement.
 	Digest string `protobuf:"bytes,121,opt,name=digest,proto3" json:"digest,omitempty"`

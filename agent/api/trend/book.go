@@ -1,6 +1,7 @@
 package trend
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -29,6 +30,8 @@ const (
 	MaxGap = 3 * Step
 	// maxClockStep is the largest adjustment of the clock that does not cause a gap.
 	maxClockStep = time.Second
+	// minSampleAge is the age from which SampleBefore returns the start of the step in progress.
+	minSampleAge = 3 * time.Second
 	// minLastStep is the shortest step whose rates are meaningful.
 	minLastStep = 500 * time.Millisecond
 	// maxInstances and absentRetention limit the number and age of histories, so that deleted pods do not leak
@@ -44,8 +47,10 @@ var ErrUnknown = errors.New("no history yet")
 type ring struct {
 	Identity
 	last Sample
-	seen time.Time
-	high Gauges
+	// earlier is the sample before last, until last is minSampleAge old.
+	earlier *Sample
+	seen    time.Time
+	high    Gauges
 	// texts are those of the digests in the fine steps, and of some older ones. keptTexts is their number after those
 	// were last removed.
 	texts     map[string]string
@@ -249,6 +254,9 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 		r.readable, r.readableAt = in, s.Time
 	}
 	since := s.Time.Sub(r.last.Time)
+	if since >= minSampleAge {
+		r.earlier = nil
+	}
 	if !clockSet && since >= 0 && (since < MinStep || in.Deferred) {
 		return
 	}
@@ -277,7 +285,9 @@ func (r *ring) endLastStep() {
 // endStep starts the next step at a sample. The time before it is a gap, unless the sample follows the last one.
 func (r *ring) endStep(now Sample, follows bool) {
 	r.readable = nil
+	r.earlier = nil
 	if follows {
+		r.earlier = new(r.last)
 		old, now := withChangedDigests(r.last, now)
 		step := Between(&old, &now, 0)
 		if step.Statements {
@@ -336,6 +346,23 @@ func (b *Book) Last(id string) (Summary, bool) {
 	}
 	s := appendUnpacked(nil, r.fine[len(r.fine)-1])[0]
 	return s, r.seen.Sub(s.End()) <= MaxGap
+}
+
+// SampleBefore returns a sample from a few seconds before a time, which is about now. It returns false if there is none.
+func (b *Book) SampleBefore(id string, now time.Time) (Sample, bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	r := b.rings[id]
+	if r == nil {
+		return Sample{}, false
+	}
+
+	s := cmp.Or(r.earlier, &r.last)
+	if age := now.Sub(s.Time); age < minLastStep || age > MaxGap {
+		return Sample{}, false
+	}
+	return s.withAllDigests(), true
 }
 
 // LastSeenIn returns the ID of the instance that was seen last in a pod, or "".

@@ -338,6 +338,14 @@ func LossesOf(reasons map[string]uint64) Losses {
 	return out
 }
 
+// ByReason returns counters of which LossesOf makes l.
+func (l Losses) ByReason() map[string]uint64 {
+	if !l.Known {
+		return nil
+	}
+	return map[string]uint64{"unreadable": l.Uncounted, "other": l.Partial}
+}
+
 // minus returns the losses since old.
 func (l Losses) minus(old Losses) Losses {
 	if !l.Known || !old.Known {
@@ -400,18 +408,23 @@ func totalsOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 
 // SampleOf builds an instance's Sample from a snapshot. The result shares maps with the snapshot.
 func SampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
-	out := stepSampleOf(s, in)
-	if out.Statements {
-		out.Digests = make([]Digest, len(out.listed))
-		for i := range out.listed {
-			out.Digests[i] = wholeDigestOf(&out.listed[i])
-		}
-	}
+	out := stepSampleOf(s, in).withAllDigests()
 	if in.Sessions != nil {
 		out.Ended = in.Sessions.RecentlyEnded
 	}
-	out.listed = nil
 	return out
+}
+
+// withAllDigests sets the Digests of a result of stepSampleOf.
+func (s Sample) withAllDigests() Sample {
+	if s.Statements {
+		s.Digests = make([]Digest, len(s.listed))
+		for i := range s.listed {
+			s.Digests[i] = wholeDigestOf(&s.listed[i])
+		}
+	}
+	s.listed = nil
+	return s
 }
 
 // withChangedDigests sets the Digests of two results of stepSampleOf to those that differ between them.

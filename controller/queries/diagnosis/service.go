@@ -246,6 +246,9 @@ func diagnoseRequest(x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p pe
 	if spec.At != nil {
 		r.Until = timestamppb.New(spec.At.Time)
 	}
+	if r.Counters && spec.At == nil { // a window asks for an earlier reading too
+		r.Detail = spec.WindowSeconds > 0
+	}
 	return r
 }
 

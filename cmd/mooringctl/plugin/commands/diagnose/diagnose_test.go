@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -76,6 +77,47 @@ func TestOutputAndMissingInstances(t *testing.T) {
 		require.Regexp(t, want, out)
 		require.EqualError(t, err, "orders-1: no agent")
 		require.Equal(t, 1, plugintest.ExitStatus(err))
+	}
+}
+
+func TestTopOnceWaitsOnlyIfItHasTo(t *testing.T) {
+	for _, x := range []struct {
+		line       string
+		hasEarlier bool
+		windows    []int32
+	}{
+		{"top --once", true, []int32{30}},
+		{"top -o json", true, []int32{30}},
+		{"top --once", false, []int32{30, 0}},
+		{"top --once --interval 4s", true, []int32{0, 0}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			reading := func(second int64) *agentpb.CountersReply {
+				return &agentpb.CountersReply{Time: &timestamppb.Timestamp{Seconds: second}, Instances: []*agentpb.Counters{
+					{Id: "shop/orders-0/pg", Statements: true, Total: &agentpb.CountedCalls{Calls: uint64(70 * second)}},
+				}}
+			}
+
+			var windows []int32
+			c := plugintest.NewCluster(t, interceptor.Funcs{})
+			c.Diagnose = func(spec v1alpha1.DiagnosticQuerySpec) query.Reply {
+				windows = append(windows, spec.WindowSeconds)
+
+				in := query.Instance{Name: "orders-0"}
+				in.Diagnosis.Value = &agentpb.DiagnoseReply{Counters: reading(time.Now().Unix())}
+				if x.hasEarlier {
+					in.Diagnosis.Value.CountersBefore = reading(time.Now().Unix() - 4)
+				}
+				return query.Reply{Instances: []query.Instance{in}}
+			}
+
+			start := time.Now()
+			out, _, err := c.Run(t.Context(), strings.Fields(x.line)...)
+			require.NoError(t, err)
+			require.Regexp(t, `orders-0 +70.0 |"calls": 70,`, out)
+			require.Equal(t, x.windows, windows, x.line)
+			require.Equal(t, len(windows) == 1, time.Since(start) < time.Second, x.line)
+		})
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
@@ -22,6 +23,7 @@ import (
 type top struct {
 	*request
 	interval     time.Duration
+	intervalFlag *pflag.Flag
 	once         bool
 	sort         string
 	digests      int
@@ -47,11 +49,13 @@ func NewTopCommand(c *plugin.Client) *cobra.Command {
 		Short: "Show live load, top statements and waits",
 		Long: "top shows the screen of `mooringctl top` for instances on any node. LOAD is the average number of active\n" +
 			"statements. Press s to change the sort order and q to quit. -o json and -o yaml imply --once.\n" +
+			"--once covers about the last 3 to 13 seconds. With --interval, it waits and covers that time instead.\n" +
 			"With --at or --since, it prints one frame from the history. P99 and the gauges are then the highest values.",
 		Example: "  " + c.Name + " top -n shop\n  " + c.Name + " top -n shop --policy orders --once",
 	}, t.run)
 	f := cmd.Flags()
 	f.DurationVar(&t.interval, "interval", 5*time.Second, "refresh interval, at least 2s")
+	t.intervalFlag = f.Lookup("interval")
 	f.BoolVar(&t.once, "once", false, "print one frame and exit")
 	f.StringVar(&t.sort, "sort", "load", "sort order: "+strings.Join(screen.Sorts(), ", "))
 	f.IntVar(&t.digests, "digests", 20, "number of statement digests to show")
@@ -74,15 +78,32 @@ func (t *top) run(ctx context.Context, r *request) error {
 	case t.window.at != "" || t.window.since.Given:
 		return t.stored(ctx)
 	}
-	if err := t.sample(ctx); err != nil {
+
+	once := t.once || r.Document != nil
+	immediate := once && !t.intervalFlag.Changed
+	if immediate {
+		t.spec.WindowSeconds = int32(minWindow.Seconds())
+	}
+
+	reply, err := t.send(ctx)
+	if err != nil {
 		return err
 	}
+
+	// An agent has no earlier reading in the first seconds of an instance, or if it is older than the plugin.
+	lacksEarlier := func(in query.Instance) bool { return in.Error == "" && in.Diagnosis.Value.GetCountersBefore() == nil }
+	if immediate && !slices.ContainsFunc(reply.Instances, lacksEarlier) {
+		return t.printBetweenReadings(reply, time.Now())
+	}
+
+	t.spec.WindowSeconds = 0
+	t.keep(reply)
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-time.After(t.interval):
 	}
-	if !t.once && r.Document == nil {
+	if !once {
 		live := screen.Live{Out: r.Out, In: os.Stdin, Interval: t.interval, Sort: t.sort, Next: t.next}
 		return live.Run(ctx)
 	}
@@ -103,6 +124,11 @@ func (t *top) stored(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return t.printBetweenReadings(reply, t.spec.At.Time)
+}
+
+// printBetweenReadings prints one frame of a reply that has two readings of each instance.
+func (t *top) printBetweenReadings(reply *query.Reply, end time.Time) error {
 	var before, after []trend.Sample
 	var covered time.Duration
 	for _, in := range reply.Instances {
@@ -119,7 +145,7 @@ func (t *top) stored(ctx context.Context) error {
 	f := screen.Build(before, after, t.digests, t.sort)
 	f.ShowDatabases(reply.Databases, t.databaseView(t.sort))
 	f.LimitTransactions(t.transactions)
-	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, failures(reply), t.spec.At.Time, covered.Seconds()
+	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, failures(reply), end, covered.Seconds()
 	return t.print(f)
 }
 
@@ -137,11 +163,8 @@ func (t *top) print(f screen.Frame) error {
 	return incomplete(f.Missing)
 }
 
-func (t *top) sample(ctx context.Context) error {
-	reply, err := t.send(ctx)
-	if err != nil {
-		return err
-	}
+// keep makes a reply the latest sample.
+func (t *top) keep(reply *query.Reply) {
 	t.old, t.now = t.now, sample{at: time.Now(), databases: reply.Databases, failures: failures(reply)}
 	for _, in := range reply.Instances {
 		for _, s := range screen.Samples(in.Diagnosis.Value.GetCounters()) {
@@ -149,15 +172,16 @@ func (t *top) sample(ctx context.Context) error {
 			t.now.instances = append(t.now.instances, s)
 		}
 	}
-	return nil
 }
 
 // next returns a frame. A key press soon after a sample only sorts it again.
 func (t *top) next(ctx context.Context, sort string) (screen.Frame, error) {
 	if time.Since(t.now.at) >= t.interval/2 {
-		if err := t.sample(ctx); err != nil {
+		reply, err := t.send(ctx)
+		if err != nil {
 			return screen.Frame{}, err
 		}
+		t.keep(reply)
 	}
 	missing := slices.Clone(t.now.failures)
 	var fresh []trend.Sample

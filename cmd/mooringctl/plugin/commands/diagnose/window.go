@@ -18,6 +18,9 @@ const (
 	defaultWindow = 5 * time.Minute
 )
 
+// minWindow is the shortest window of a query.
+const minWindow = 30 * time.Second
+
 // window has the flags that select a period of the history.
 type window struct {
 	at    string
@@ -32,7 +35,7 @@ func (w *window) addFlags(cmd *cobra.Command, since time.Duration) {
 }
 
 func (w *window) apply(r *request) (err error) {
-	if w.since.Duration < 30*time.Second || w.since.Duration > 14*day {
+	if w.since.Duration < minWindow || w.since.Duration > 14*day {
 		return plugin.Invalidf("--since %v must be from 30s to 14d", w.since)
 	}
 	r.spec.WindowSeconds = int32(w.since.Seconds())
