@@ -458,15 +458,10 @@ bench-node-release: testbed bin/mooring-agent-$(RELEASED) ## CPU and memory besi
 	install -D bin/mooring-agent-$(RELEASED) bin/released/mooring-agent
 	$(SCENARIO_TEST) -v -run '^TestBenchNodeAgainstRelease$$'
 
-bench-records: testbed ## searches of one day in the full record stores of 16 members
+bench-reads: testbed ## every reading command and page, at two sizes, with one user and ten (RUN=usual, or RUN='tenfold records')
+	go test -c -o bin/fill-history ./agent/storage/history
 	go test -c -o bin/fill-records ./agent/storage/recordstore
-	$(SCENARIO_TEST) -v -run '^TestBenchRecords$$'
-
-bench-ui: build ## the instance page for a day of history, and the fleet page for 2,000 simulated instances
-	@go test -run '^$$' -bench '^BenchmarkDayPage$$' ./agent/daemon
-	@$(SETUP) kube
-	$(BUILD) ./cmd/test/bench/scale
-	bin/scale -nodes 400 -queries-only
+	MOORING_TEST_CASES='$(RUN)' $(SCENARIO_TEST) -v -run '^TestBenchReads$$'
 
 bench-fit: testbed ## what fits against kube-scheduler on 500 seeded clusters, and 20 losses of nodes
 	go test -tags $(TAGS),kube -count 1 -timeout 30m -v ./cmd/test/bench/fit -clusters 500

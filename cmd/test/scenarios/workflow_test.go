@@ -12,6 +12,9 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
+const shortPause = `proves: A replica may pause., expect: Nobody notices., emergency: [Abort the experiment.],
+	experiment: {target: {role: replica}, fault: {freeze: {}}, duration: 5s}`
+
 const smallDrill = `
 apiVersion: mooring.dev/v1alpha1
 kind: ChaosWorkflow
@@ -29,9 +32,7 @@ spec:
 func TestDrillRunsAfterItsApproval(t *testing.T) {
 	testbed.Run(t, testbed.Options{Long: true}, func(b *testbed.Bed) {
 		startOrders(b)
-		b.Declare("ChaosTemplate", "short-pause", `proves: A replica may pause., expect: Nobody notices.,
-			emergency: [Abort the experiment.],
-			experiment: {target: {role: replica}, fault: {freeze: {}}, duration: 5s}`)
+		b.Declare("ChaosTemplate", "short-pause", shortPause)
 		experiment := func() *v1alpha1.ChaosExperiment {
 			return testbed.Get[v1alpha1.ChaosExperiment](b, "small-drill.pause-replica.pause")
 		}

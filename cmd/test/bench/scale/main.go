@@ -33,8 +33,6 @@ type options struct {
 	// bin holds the programs that are measured, crds the definitions.
 	bin, crds string
 	keep      bool
-	// queriesOnly ends the run after the plugin's queries.
-	queriesOnly bool
 }
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
@@ -86,7 +84,6 @@ func parse(args []string, w io.Writer) (options, error) {
 	f.IntVar(&o.kills, "kills", 0, "kill the controller so many times while databases are broken and resized, instead of measuring its costs")
 	f.StringVar(&o.bin, "bin", "bin", "folder of mooring-controller and mooringctl")
 	f.StringVar(&o.crds, "crds", "deploy/crds", "folder of the custom resource definitions")
-	f.BoolVar(&o.queriesOnly, "queries-only", false, "measure only the start, the inspection and the fleet page")
 	f.BoolVar(&o.keep, "keep", false, "keep logs and data, and say where they are")
 	if err := f.Parse(args); err != nil {
 		return o, err
@@ -142,6 +139,5 @@ func measureOne(ctx context.Context, o options, nodes int, figures *lab.Figures,
 	}
 	defer func() { err = errors.Join(err, c.Kill()) }()
 	m := &measurement{api: c, bin: o.bin, quiet: o.quiet, kills: o.kills, events: o.events, figures: figures, say: say, crowd: newCrowd(nodes, o.perNode, o.others)}
-	m.queriesOnly = o.queriesOnly
 	return m.run(ctx)
 }

@@ -42,8 +42,6 @@ type measurement struct {
 	// so many events happen.
 	kills, events int
 	port          int
-
-	queriesOnly bool
 }
 
 // instance is a controller that runs.
@@ -85,7 +83,7 @@ func (m *measurement) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := m.fleetPage(ctx); err != nil || m.queriesOnly {
+	if err := m.fleetPage(ctx); err != nil {
 		return err
 	}
 	if err := m.nothingHappens(ctx, first); err != nil {
