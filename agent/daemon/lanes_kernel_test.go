@@ -32,7 +32,7 @@ import (
 
 // The cost of a tick on an idle node, for the node and for each instance.
 const (
-	idleSystemCalls, idleSystemCallsEach = 20, 12
+	idleSystemCalls, idleSystemCallsEach = 20, 7
 	idleAllocations, idleAllocationsEach = 150, 10
 )
 
@@ -214,6 +214,7 @@ func (n *largeNode) limitsAreNotDeferred(t *testing.T) {
 	assert.EqualValues(t, 700, write(1, quota, "70000").CPUMillicores)
 	assert.EqualValues(t, 1<<28, write(2, memory, "256M").MemoryLimitBytes)
 	assert.Equal(t, "0", write(3, "cpuset.cpus", "0").CPUs)
+	assert.EqualValues(t, 800, write(1, quota, "80000").CPUMillicores, "the watch outlasts a change")
 
 	const grown = 32 << 20
 	before := n.next().Instances[4].Resources

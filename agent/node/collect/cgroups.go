@@ -33,6 +33,8 @@ type cgroupReader struct {
 	cgroup state.Cgroup
 	group  *cgroup.Group
 	poller *cgroup.Poller
+	// rewrites may be nil.
+	rewrites *cgroup.Rewrites
 	// resources is the last complete reading. It was taken at readAt, right after polled.
 	resources state.Resources
 	polled    cgroup.Poll
@@ -53,7 +55,7 @@ func (c *cgroupReader) measure(h *host.Host, s *state.InstanceStatus, depth snap
 		c.stopPolling()
 	}
 	if c.poller != nil {
-		now, err := c.poller.Read(buffer)
+		now, err := c.poll(depth, buffer)
 		if err != nil || now.Checksum != c.polled.Checksum {
 			c.stopPolling()
 		} else if c.extend(s, now, depth) {
@@ -87,6 +89,13 @@ func (c *cgroupReader) measure(h *host.Host, s *state.InstanceStatus, depth snap
 	return err
 }
 
+func (c *cgroupReader) poll(depth snapshot.Depth, buffer []byte) (cgroup.Poll, error) {
+	if depth == snapshot.OnlyTotals {
+		return c.poller.ReadUnlessKnown(buffer)
+	}
+	return c.poller.Read(buffer)
+}
+
 func sameCgroup(a, b *state.Cgroup) bool {
 	return a.ID == b.ID && a.Path == b.Path && maps.Equal(a.Paths, b.Paths)
 }
@@ -108,7 +117,7 @@ func (c *cgroupReader) extend(s *state.InstanceStatus, now cgroup.Poll, depth sn
 func (c *cgroupReader) startPolling(buffer []byte) {
 	var err error
 
-	c.poller, err = c.group.OpenPoller()
+	c.poller, err = c.group.OpenPoller(c.rewrites)
 	if err != nil {
 		return
 	}

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
+	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -39,6 +41,9 @@ type Resources struct {
 	cgroups           map[string]*cgroupReader
 	round, maxPollers uint64
 	buffer            [4096]byte
+	// rewrites is nil until the node is large, and if the kernel does not report writes.
+	rewrites     *cgroup.Rewrites
+	openRewrites sync.Once
 }
 
 // NewResources returns a Resources that reads the topology once per interval.
@@ -91,6 +96,11 @@ func (re *Resources) ReportNodes(next *state.Snapshot) error {
 func (re *Resources) ReportInstances(next *state.Snapshot, instances []state.Instance) error {
 	var errs []error
 	re.round++
+	if re.Lanes.Node() != snapshot.Everything {
+		re.openRewrites.Do(func() { re.rewrites, _ = cgroup.OpenRewrites() }) // without it, each tick reads the limits
+	}
+	re.rewrites.Check(time.Now())
+
 	next.Instances = slices.Grow(next.Instances, len(instances))
 	for i, in := range instances {
 		next.Instances = append(next.Instances, state.InstanceStatus{Instance: in})
@@ -123,7 +133,7 @@ func (re *Resources) measure(s *state.InstanceStatus, position int) error {
 		c = new(cgroupReader)
 		re.cgroups[s.ID] = c
 	}
-	c.round = re.round
+	c.round, c.rewrites = re.round, re.rewrites
 	depth := re.Lanes.Of(s.ID)
 	if uint64(position) >= re.maxPollers {
 		depth = snapshot.Everything
@@ -136,5 +146,9 @@ func (re *Resources) Close() error {
 	for _, c := range re.cgroups {
 		c.close()
 	}
-	return nil
+	clear(re.cgroups)
+
+	err := re.rewrites.Close()
+	re.rewrites = nil
+	return err
 }

@@ -15,8 +15,18 @@ import (
 
 // Poller tells whether a cgroup's Stat has changed, with one system call per file. It is not safe for concurrent use.
 type Poller struct {
-	files   []polledFile
-	cpuUnit time.Duration
+	// counters change by themselves, and settings after a write to one of sources, or if a CPU or memory goes offline.
+	counters, settings []polledFile
+	sources            []string
+	cpuUnit            time.Duration
+
+	rewrites *Rewrites
+	// marked is Rewrites.flushed when the sources were marked, and watched is true if that has succeeded.
+	marked  time.Time
+	watched bool
+	// checksum covers the settings. They were read at this Rewrites.version.
+	checksum uint32
+	version  uint64
 }
 
 // Poll is a reading of a Poller.
@@ -45,8 +55,8 @@ type polledFile struct {
 	fd    int
 }
 
-// OpenPoller opens the cgroup's files. The caller closes the result.
-func (g *Group) OpenPoller() (*Poller, error) {
+// OpenPoller opens the cgroup's files. rewrites may be nil. The caller closes the result.
+func (g *Group) OpenPoller(rewrites *Rewrites) (*Poller, error) {
 	// Only the kernel's files are never replaced, and fail when their cgroup is removed.
 	var fs unix.Statfs_t
 	if err := unix.Statfs(g.main().dir, &fs); err != nil {
@@ -55,24 +65,46 @@ func (g *Group) OpenPoller() (*Poller, error) {
 	if fs.Type != unix.CGROUP_SUPER_MAGIC && fs.Type != unix.CGROUP2_SUPER_MAGIC {
 		return nil, fmt.Errorf("poll cgroup %q: it is not on a cgroup file system", g.Path())
 	}
-	p, files := &Poller{cpuUnit: time.Microsecond}, g.polledFiles2
+
+	p, files := &Poller{cpuUnit: time.Microsecond, rewrites: rewrites}, g.polledFiles2
 	if g.fs.version == 1 {
 		p.cpuUnit, files = time.Nanosecond, g.polledFiles1
 	}
-	for _, f := range files() {
-		var err error
-		f.fd, err = unix.Open(f.dir+"/"+f.name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
-		if err == nil {
-			p.files = append(p.files, f)
-		} else if !errors.Is(err, unix.ENOENT) {
-			p.Close()
-			return nil, fmt.Errorf("open %s of cgroup %q: %w", f.name, g.Path(), err)
-		}
+
+	counters, limits, cpuset := files()
+	p.sources = g.cpusetSources()
+	for _, f := range limits {
+		p.sources = append(p.sources, f.dir+"/"+f.name)
+	}
+
+	var err error
+	p.counters, err = openPolled(counters)
+	if err == nil {
+		p.settings, err = openPolled(slices.Concat(limits, cpuset))
+	}
+	if err != nil {
+		p.Close()
+		return nil, fmt.Errorf("poll cgroup %q: %w", g.Path(), err)
 	}
 	return p, nil
 }
 
-func (g *Group) polledFiles1() []polledFile {
+// openPolled opens those of the files that exist. After an error, it returns the ones that are open.
+func openPolled(files []polledFile) (opened []polledFile, err error) {
+	for _, f := range files {
+		f.fd, err = unix.Open(f.dir+"/"+f.name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if errors.Is(err, unix.ENOENT) {
+			continue
+		}
+		if err != nil {
+			return opened, fmt.Errorf("open %s: %w", f.name, err)
+		}
+		opened = append(opened, f)
+	}
+	return opened, nil
+}
+
+func (g *Group) polledFiles1() (counters, limits, cpuset []polledFile) {
 	cpu, memory := g.locations["cpu"].dir, g.main().dir
 	files := []polledFile{
 		{dir: memory, name: "memory.usage_in_bytes", value: polledMemory},
@@ -81,12 +113,14 @@ func (g *Group) polledFiles1() []polledFile {
 	if at, ok := g.locations["cpuacct"]; ok && at.path != "/" {
 		files = append(files, polledFile{dir: at.dir, name: "cpuacct.usage", value: polledCPU})
 	}
-	return slices.Concat(files, polledThrottling(cpu, "throttled_time "),
-		polledLimits(cpu, "cpu.cfs_quota_us", "cpu.cfs_period_us", g.fs.burstFile()),
-		polledLimits(memory, "memory.limit_in_bytes"), g.polledCpuset("cpuset.effective_cpus", "cpuset.effective_mems"))
+
+	counters = slices.Concat(files, polledThrottling(cpu, "throttled_time "))
+	limits = slices.Concat(polledLimits(cpu, "cpu.cfs_quota_us", "cpu.cfs_period_us", g.fs.burstFile()),
+		polledLimits(memory, "memory.limit_in_bytes"))
+	return counters, limits, g.polledCpuset("cpuset.effective_cpus", "cpuset.effective_mems")
 }
 
-func (g *Group) polledFiles2() []polledFile {
+func (g *Group) polledFiles2() (counters, limits, cpuset []polledFile) {
 	dir := g.main().dir
 	files := []polledFile{
 		{dir: dir, name: "memory.current", value: polledMemory},
@@ -97,9 +131,10 @@ func (g *Group) polledFiles2() []polledFile {
 	if !isFile(dir+"/cpu.max") || !isFile(dir+"/cpuset.cpus") {
 		files = append(files, polledLimits(dir, "cgroup.controllers")...)
 	}
-	return slices.Concat(files, polledThrottling(dir, "throttled_usec "),
-		polledLimits(dir, "cpu.max", g.fs.burstFile(), "memory.max"),
-		g.polledCpuset("cpuset.cpus.effective", "cpuset.mems.effective"))
+
+	counters = slices.Concat(files, polledThrottling(dir, "throttled_usec "))
+	limits = polledLimits(dir, "cpu.max", g.fs.burstFile(), "memory.max")
+	return counters, limits, g.polledCpuset("cpuset.cpus.effective", "cpuset.mems.effective")
 }
 
 // polledThrottling returns the files of readCPUStat and ThrottledAbove.
@@ -132,11 +167,49 @@ func (g *Group) polledCpuset(cpus, mems string) []polledFile {
 	return []polledFile{{dir: at.dir, name: cpus}, {dir: at.dir, name: mems}}
 }
 
+// cpusetSources returns the files that determine the effective cpuset, which the ancestors restrict.
+func (g *Group) cpusetSources() (paths []string) {
+	at, ok := g.locations[g.controllerKey("cpuset")]
+	for ok && at.path != "/" {
+		paths = append(paths, at.dir+"/cpuset.cpus", at.dir+"/cpuset.mems")
+		at.dir, at.path = path.Dir(at.dir), path.Dir(at.path)
+	}
+	return paths
+}
+
 // Read reads the files into a buffer of at least one page. It fails if the cgroup was removed.
 func (p *Poller) Read(buffer []byte) (Poll, error) {
-	var poll Poll
-	for i := range p.files {
-		f := &p.files[i]
+	r := p.rewrites
+	if r != nil && !p.marked.Equal(r.flushed) { // before the reading, so that no write falls between the two
+		p.marked, p.watched = r.flushed, r.watch(p.sources)
+	}
+
+	settings, err := p.read(p.settings, 0, buffer)
+	if err != nil {
+		return Poll{}, err
+	}
+
+	p.checksum = settings.Checksum
+	if r != nil {
+		p.version = r.version
+	}
+	return p.read(p.counters, p.checksum, buffer)
+}
+
+// ReadUnlessKnown is like Read, but skips the settings unless one may have been written before Rewrites.Check. It misses
+// CPUs and memory nodes that go offline.
+func (p *Poller) ReadUnlessKnown(buffer []byte) (Poll, error) {
+	if !p.watched || p.version != p.rewrites.version {
+		return p.Read(buffer)
+	}
+	return p.read(p.counters, p.checksum, buffer)
+}
+
+// read continues a checksum with some files.
+func (p *Poller) read(files []polledFile, checksum uint32, buffer []byte) (Poll, error) {
+	poll := Poll{Checksum: checksum}
+	for i := range files {
+		f := &files[i]
 		line, err := f.read(buffer)
 		var n int64
 		if err == nil && f.value != polledChecksum {
@@ -172,8 +245,8 @@ func (f *polledFile) read(buffer []byte) ([]byte, error) {
 
 // Close closes the files.
 func (p *Poller) Close() {
-	for _, f := range p.files {
+	for _, f := range slices.Concat(p.counters, p.settings) {
 		_ = unix.Close(f.fd) // it was only read
 	}
-	p.files = nil
+	p.counters, p.settings = nil, nil
 }

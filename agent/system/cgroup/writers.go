@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -110,8 +111,7 @@ func (w *Writers) Close() error {
 
 // read handles fanotify events until Close.
 func (w *Writers) read() {
-	const size = int(unsafe.Sizeof(unix.FanotifyEventMetadata{}))
-	for buffer := make([]byte, 64*size); ; {
+	for buffer := make([]byte, 64*unix.FAN_EVENT_METADATA_LEN); ; {
 		n, err := w.events.Read(buffer)
 		if err != nil || n == 0 {
 			if err == nil || errors.Is(err, io.EOF) || errors.Is(err, os.ErrClosed) {
@@ -119,12 +119,23 @@ func (w *Writers) read() {
 			}
 			continue
 		}
-		for b := buffer[:n]; len(b) >= size; {
-			e := (*unix.FanotifyEventMetadata)(unsafe.Pointer(&b[0]))
-			if int(e.Event_len) < size || int(e.Event_len) > len(b) {
-				break
-			}
+		for e := range fanotifyEvents(buffer[:n]) {
 			w.recordEvent(int(e.Fd), int(e.Pid))
+		}
+	}
+}
+
+// fanotifyEvents yields the events that one read has returned.
+func fanotifyEvents(b []byte) iter.Seq[*unix.FanotifyEventMetadata] {
+	return func(yield func(*unix.FanotifyEventMetadata) bool) {
+		for len(b) >= unix.FAN_EVENT_METADATA_LEN {
+			e := (*unix.FanotifyEventMetadata)(unsafe.Pointer(&b[0]))
+			if e.Event_len < unix.FAN_EVENT_METADATA_LEN || int(e.Event_len) > len(b) {
+				return
+			}
+			if !yield(e) {
+				return
+			}
 			b = b[e.Event_len:]
 		}
 	}
