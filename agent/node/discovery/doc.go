@@ -40,8 +40,9 @@
 //
 // A scan lists the processes, and reads only those that are new or whose CPU clock has advanced. It skips the known
 // workers of servers. It lists the listeners of a network namespace only if a process there has run or exited, and
-// reads a server's file descriptors only if those listeners have changed. A server's cgroup, its members and its
-// network interfaces can be changed from outside, so each scan reads them. Once a minute, a scan ignores the clocks.
+// reads a server's file descriptors only if those listeners have changed. A server's cgroup and its members can be
+// changed from outside, so each scan reads them. It reads a server's network interfaces only if those of the host have
+// changed. Once a minute, a scan reads everything.
 //
 // Each scan has a fixed budget of file descriptors. Declared pods go first. A known server stays listed
 // until it is inspected again. Result.Unresolved reports how many processes are still waiting. The

@@ -184,12 +184,14 @@ func inodeIn(link, prefix string) (uint64, bool) {
 }
 
 // interfaces returns the names of a process's network interfaces as one string, or "" if they are unknown.
-func (p procFS) interfaces(pid int) (names string) {
+func (p procFS) interfaces(pid int) string {
 	data, _ := safefile.ReadKernelFile(p.path(pid, "net/dev"))
-	for line := range strings.Lines(string(data)) {
-		names += line[:strings.IndexByte(line, ':')+1]
+
+	var names []byte
+	for line := range bytes.Lines(data) {
+		names = append(names, line[:bytes.IndexByte(line, ':')+1]...)
 	}
-	return names
+	return string(names)
 }
 
 // fdTableSize returns the size of a process's file descriptor table.

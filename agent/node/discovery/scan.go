@@ -41,6 +41,10 @@ type scanner struct {
 	listening map[uint64]*listeners
 	// exclusive has the cgroups in which a server was alone since the last full scan.
 	exclusive map[serverGroup]bool
+	// hostInterfaces are the names of the host's network interfaces in the last scan. linkChanges counts the scans since
+	// which a server may have another link.
+	hostInterfaces string
+	linkChanges    int
 	// identities is replaced, never modified.
 	identities []Identity
 }
@@ -139,6 +143,7 @@ func (s *scanner) scan(ctx context.Context) (*view, error) {
 		return nil, fmt.Errorf("read the host's network namespace from process %d (the agent needs root, CAP_SYS_PTRACE and the host's pid namespace): %w", s.opts.HostPID, err)
 	}
 
+	v.checkHostInterfaces()
 	if err := v.readProcesses(); err != nil {
 		return nil, err
 	}
@@ -183,6 +188,16 @@ func (v *view) unixListenersIn(netns uint64, pid int) ([]uint64, error) {
 	return l, err
 }
 
+// checkHostInterfaces has link look at all servers again if the host has gained or lost an interface. Otherwise, none of
+// them has gained or lost a veth that ends there.
+func (v *view) checkHostInterfaces() {
+	names := v.proc.interfaces(v.opts.HostPID)
+	if v.full || names == "" || names != v.hostInterfaces {
+		v.linkChanges++
+	}
+	v.hostInterfaces = names
+}
+
 // link returns the host's end of the network namespace's veth.
 func (v *view) link(srv server) int {
 	if srv.netns == v.hostNetNS {
@@ -191,17 +206,28 @@ func (v *view) link(srv server) int {
 	if index, ok := v.links[srv.netns]; ok {
 		return index
 	}
-	known, interfaces := v.known[srv.pid], v.proc.interfaces(srv.pid)
-	if interfaces == "" || interfaces != known.interfaces {
-		var err error
-		known.link, err = v.opts.PeerLink(srv.pid)
-		if err == nil {
-			known.interfaces = interfaces
-			v.known[srv.pid] = known
-		} else if !vanished(err) {
-			v.problemf("process %d (%s): find its network link: %v", srv.pid, srv.executable, err)
-		}
+
+	known := v.known[srv.pid]
+	if known.linkChanges != v.linkChanges {
+		known.link = v.readLink(srv, known)
 	}
 	v.links[srv.netns] = known.link
+	return known.link
+}
+
+// readLink finds the link of a server, unless its interfaces are the same as before.
+func (v *view) readLink(srv server, known socketCache) int {
+	var err error
+	interfaces := v.proc.interfaces(srv.pid)
+	if interfaces == "" || interfaces != known.interfaces {
+		known.link, err = v.opts.PeerLink(srv.pid)
+	}
+
+	if err == nil {
+		known.interfaces, known.linkChanges = interfaces, v.linkChanges
+		v.known[srv.pid] = known
+	} else if !vanished(err) {
+		v.problemf("process %d (%s): find its network link: %v", srv.pid, srv.executable, err)
+	}
 	return known.link
 }

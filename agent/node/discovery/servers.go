@@ -38,6 +38,8 @@ type socketCache struct {
 	// link is the HostLink. Finding it needs a new thread, so it is kept while the interfaces are the same.
 	link       int
 	interfaces string
+	// linkChanges is that of the scanner when the interfaces were read.
+	linkChanges int
 }
 
 func (k *socketCache) listens() bool { return len(k.sockets) > 0 || k.local }
