@@ -2,6 +2,7 @@ package resize
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -67,11 +68,13 @@ func (si *serverInspector) podProcesses(in *state.Instance) []int {
 	if in.PodUID == "" || host.OutsidePodCgroup(in) {
 		return nil
 	}
-	g, err := si.openPod(in)
-	if err != nil {
+
+	pod := cgroup.PodPath(in.Cgroup.Path)
+	if pod == "/" {
 		return nil
 	}
-	pids, _ := g.Procs()
+
+	pids, _ := cgroup.ProcsBelow(si.host.Cgroups().Dir("memory", pod), math.MaxInt)
 	return pids
 }
 

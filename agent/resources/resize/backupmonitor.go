@@ -52,7 +52,7 @@ func (bm *backupMonitor) findBackups(_ context.Context, snap *state.Snapshot) {
 }
 
 func (bm *backupMonitor) check(in *state.Instance, before map[int]bool) backupCheck {
-	c := backupCheck{settled: map[int]bool{}}
+	c := backupCheck{settled: map[int]bool{in.MainPID: true}} // its children serve the backups
 	for _, pid := range slices.Concat(in.PIDs, bm.servers.podProcesses(in)) {
 		if _, listed := c.settled[pid]; listed {
 			continue
