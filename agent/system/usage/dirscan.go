@@ -31,9 +31,9 @@ const (
 	// A scan pauses after entriesPerBatch entries or maxBatchTime of work. The pause is at least minPause,
 	// which allows 1,000 entries per second. It is also at least pauseFactor times the working time,
 	// including disk waits, which allows 2% of one CPU and disk.
-	entriesPerBatch = 100
+	entriesPerBatch = 500
 	maxBatchTime    = 10 * time.Millisecond
-	minPause        = 100 * time.Millisecond
+	minPause        = 500 * time.Millisecond
 	pauseFactor     = 49
 	// scanTimeout is how long a scan of an unresponsive file system can block other scans.
 	scanTimeout = time.Minute

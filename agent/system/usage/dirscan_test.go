@@ -131,12 +131,12 @@ func TestDirectoriesAreLookedThroughSlowlyAndByTurns(t *testing.T) {
 }
 
 func TestAWalkGoesOnWhenADatabaseIsDropped(t *testing.T) {
-	proc, database := server(t, 150)
+	proc, database := server(t, entriesPerBatch+50)
 	synctest.Test(t, func(t *testing.T) {
 		s, in := ofDirectories(proc), &state.Instance{ID: "a", MainPID: 7, DataDir: "/"}
 		begin(s, nil, in)
 		require.NoError(t, os.RemoveAll(database)) // while the walk rests in it
-		time.Sleep(time.Second)
+		time.Sleep(3 * minPause)
 		require.NotNil(t, taken(s, in, nil))
 	})
 }
