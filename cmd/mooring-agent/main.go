@@ -158,6 +158,7 @@ func keeperCommand() *cobra.Command {
 		Use:    keeper.Command + " MARKER",
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
+		PreRun: func(*cobra.Command, []string) { setTimerSlack(kernelTimerSlack) },
 		RunE:   func(_ *cobra.Command, args []string) error { return startup.Failure(keeper.Main(args[0])) },
 	}
 }
@@ -168,6 +169,7 @@ func loadCommand() *cobra.Command {
 		Use:    exhaust.Command + " RULE",
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
+		PreRun: func(*cobra.Command, []string) { setTimerSlack(kernelTimerSlack) },
 		RunE:   func(_ *cobra.Command, args []string) error { return startup.Failure(exhaust.Main(args[0])) },
 	}
 }
@@ -179,6 +181,7 @@ func serve(ctx context.Context, cfg daemon.Config, log *slog.Logger) error {
 		return errors.New("must run as root to load BPF programs and write cgroup files")
 	}
 	go tuneRuntime(ctx, cfg.CgroupRoot, log)
+	setTimerSlack(agentTimerSlack)
 	if err := keeper.Spare(); err != nil {
 		log.Warn("cannot lower the OOM score; the kernel might kill the agent first when the node runs out of memory", "component", "agent", "err", err)
 	}
@@ -190,6 +193,7 @@ func serve(ctx context.Context, cfg daemon.Config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	go paceCollector(ctx, a.Snapshot)
 	l, err := net.Listen("tcp", cfg.MetricsAddress)
 	if err != nil {
 		a.Close()

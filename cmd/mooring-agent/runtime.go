@@ -11,28 +11,26 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
+	"github.com/mooring-dev/mooring/agent/system/safefile"
 )
 
 const (
 	// maxProcs bounds GOMAXPROCS. The pod has no CPU limit, so each garbage collection would otherwise wake threads
 	// on all CPUs of the node, including those of pinned databases.
 	maxProcs = 4
-	// gcPercent is half of Go's default. It trades a few millicores for a quarter of the heap.
-	gcPercent = 50
 	// reservePercent of the memory limit is left for the executable, helper processes and kernel objects.
 	reservePercent = 15
 	// tuneInterval is how often the memory limit is updated. Maps are loaded later, and a pod can be resized.
 	tuneInterval = 30 * time.Second
 )
 
-// tuneRuntime configures the Go runtime until ctx ends. GOMAXPROCS, GOGC and GOMEMLIMIT take precedence.
+// tuneRuntime configures the Go runtime until ctx ends. GOMAXPROCS and GOMEMLIMIT take precedence.
 func tuneRuntime(ctx context.Context, cgroupRoot string, log *slog.Logger) {
 	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > maxProcs {
 		runtime.GOMAXPROCS(maxProcs)
-	}
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
 	}
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -43,7 +41,7 @@ func tuneRuntime(ctx context.Context, cgroupRoot string, log *slog.Logger) {
 			log.Warn("cannot read the agent's memory limit; set GOMEMLIMIT if it has one", "component", "agent", "err", err)
 			return
 		}
-		debug.SetMemoryLimit(goMemoryLimit(limit, mapBytes("/proc/self")))
+		debug.SetMemoryLimit(goMemoryLimit(limit, mapBytes("/proc/self/fdinfo", anonymousDescriptors())))
 		select {
 		case <-ctx.Done():
 			return
@@ -61,18 +59,35 @@ func goMemoryLimit(cgroupLimit, maps int64) int64 {
 	return max(cgroupLimit/4, cgroupLimit-cgroupLimit/100*reservePercent-maps)
 }
 
-// mapBytes returns the size of the BPF maps that a process has open (bpf_map_show_fdinfo in kernel/bpf/syscall.c).
-// process is its directory in procfs.
-func mapBytes(process string) (total int64) {
-	descriptors, _ := os.ReadDir(process + "/fd") // without them, the reserve has to cover the maps
+// anonymousDescriptors lists the agent's descriptors that belong to no file, such as BPF maps. Most others are cgroup
+// files, ten for each instance.
+func anonymousDescriptors() (anonymous []string) {
+	dir, err := os.Open("/proc/self/fd")
+	if err != nil {
+		return nil // the reserve has to cover the maps
+	}
+	defer dir.Close()
+
+	names, _ := dir.Readdirnames(0) // likewise for those after an error
+	for _, name := range names {
+		fd, _ := strconv.Atoi(name) // all names are numbers
+
+		// Unlike fstatfs, this does not wait for the server of a network file system.
+		var st unix.Statx_t
+		err := unix.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st)
+		if err == nil && st.Mode&unix.S_IFMT == 0 {
+			anonymous = append(anonymous, name)
+		}
+	}
+	return anonymous
+}
+
+// mapBytes returns the size of the BPF maps among some descriptors (bpf_map_show_fdinfo in kernel/bpf/syscall.c).
+// fdinfo is that directory of their process.
+func mapBytes(fdinfo string, descriptors []string) (total int64) {
 	seen := map[int64]bool{}
 	for _, fd := range descriptors {
-		link, _ := os.Readlink(process + "/fd/" + fd.Name()) // empty if the descriptor was closed
-		if link != "anon_inode:bpf-map" {
-			continue // most are cgroup files, ten for each instance
-		}
-
-		info, _ := os.ReadFile(process + "/fdinfo/" + fd.Name()) // empty if it was closed since
+		info, _ := safefile.ReadKernelFile(fdinfo + "/" + fd) // empty if it was closed since
 		field := func(key string) int64 {
 			_, rest, _ := strings.Cut(string(info), "\n"+key+":\t")
 			value, _, _ := strings.Cut(rest, "\n")

@@ -2,16 +2,17 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
 func TestGoMemoryLimit(t *testing.T) {
@@ -22,20 +23,26 @@ func TestGoMemoryLimit(t *testing.T) {
 
 func TestMapBytesCountsEachMapOnce(t *testing.T) {
 	dir := t.TempDir()
-	require.NoError(t, os.Mkdir(dir+"/fd", 0o700))
-	require.NoError(t, os.Mkdir(dir+"/fdinfo", 0o700))
 	for fd, info := range map[string]string{
 		"3": "memlock:\t4096\nmap_id:\t7\n", "4": "memlock:\t4096\nmap_id:\t7\n", "5": "memlock:\t100\nmap_id:\t8\n",
 		"6": "memlock:\t8192\nprog_id:\t9\n",
 	} {
-		kind := "anon_inode:bpf-map"
-		if strings.Contains(info, "prog_id") {
-			kind = "anon_inode:bpf-prog"
-		}
-		require.NoError(t, os.Symlink(kind, filepath.Join(dir, "fd", fd)))
-		require.NoError(t, os.WriteFile(filepath.Join(dir, "fdinfo", fd), []byte("pos:\t0\n"+info), 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, fd), []byte("pos:\t0\n"+info), 0o600))
 	}
-	require.EqualValues(t, 4196, mapBytes(dir))
+	require.EqualValues(t, 4196, mapBytes(dir, []string{"3", "4", "5", "6", "7"}))
+}
+
+func TestAnonymousDescriptorsOmitFiles(t *testing.T) {
+	event, err := unix.Eventfd(0, unix.EFD_CLOEXEC) // it shares its inode with all BPF maps
+	require.NoError(t, err)
+	defer unix.Close(event)
+
+	file, err := os.Create(filepath.Join(t.TempDir(), "file"))
+	require.NoError(t, err)
+	defer file.Close()
+
+	require.Contains(t, anonymousDescriptors(), fmt.Sprint(event))
+	require.NotContains(t, anonymousDescriptors(), fmt.Sprint(file.Fd()))
 }
 
 func TestEnvironmentOverridesRuntimeSettings(t *testing.T) {
@@ -47,7 +54,6 @@ func TestEnvironmentOverridesRuntimeSettings(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 40))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	t.Setenv("GOGC", "100")
 	t.Setenv("GOMAXPROCS", "16")
 	t.Setenv("GOMEMLIMIT", "1TiB")
 	tuneRuntime(ctx, root, slog.Default())
@@ -58,5 +64,5 @@ func TestEnvironmentOverridesRuntimeSettings(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	tuneRuntime(ctx, root, slog.Default())
 	require.Equal(t, maxProcs, runtime.GOMAXPROCS(0))
-	require.Equal(t, 850e6-mapBytes("/proc/self"), debug.SetMemoryLimit(-1))
+	require.Equal(t, int64(850e6), debug.SetMemoryLimit(-1))
 }
