@@ -32,7 +32,7 @@ import (
 
 // The cost of a tick on an idle node, for the node and for each instance.
 const (
-	idleSystemCalls, idleSystemCallsEach = 20, 7
+	idleSystemCalls, idleSystemCallsEach = 21, 7
 	idleAllocations, idleAllocationsEach = 150, 10
 )
 
