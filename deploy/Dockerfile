@@ -6,7 +6,7 @@
 # A final image holds one static binary and nothing else: no shell, no package
 # manager, no certificates of public authorities (the controller brings its own, for buckets).
 
-FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS build
+FROM --platform=$BUILDPLATFORM golang:1.27-bookworm AS build
 # Set by the builder, to the machine's own unless --platform says otherwise. A default here would win over both.
 ARG TARGETOS
 ARG TARGETARCH

@@ -4,12 +4,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v4/pkg/chart/common"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 )
 
 func TestTheChartRecordsUsersByDefault(t *testing.T) {
-	defaults, err := chartutil.ReadValuesFile("helm/mooring/values.yaml")
+	defaults, err := common.ReadValuesFile("helm/mooring/values.yaml")
 	require.NoError(t, err)
 	all, err := chart(t, "mooring-system", defaults)
 	require.NoError(t, err)

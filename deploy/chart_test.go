@@ -7,10 +7,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"helm.sh/helm/v3/pkg/chart/loader"
-	"helm.sh/helm/v3/pkg/chartutil"
-	"helm.sh/helm/v3/pkg/engine"
-	"helm.sh/helm/v3/pkg/strvals"
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/common/util"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	"helm.sh/helm/v4/pkg/engine"
+	"helm.sh/helm/v4/pkg/strvals"
 	appsv1 "k8s.io/api/apps/v1"
 )
 
@@ -22,11 +23,11 @@ func chart(t *testing.T, namespace string, values map[string]any) ([]object, err
 
 func chartFor(t *testing.T, kubeVersion, namespace string, values map[string]any) ([]object, error) {
 	t.Helper()
-	capabilities := chartutil.DefaultCapabilities.Copy()
+	capabilities := common.DefaultCapabilities.Copy()
 	capabilities.KubeVersion.Version = kubeVersion
 	c, err := loader.Load("helm/mooring")
 	require.NoError(t, err)
-	v, err := chartutil.ToRenderValues(c, values, chartutil.ReleaseOptions{Name: "mooring", Namespace: namespace, IsInstall: true}, capabilities)
+	v, err := util.ToRenderValues(c, values, common.ReleaseOptions{Name: "mooring", Namespace: namespace, IsInstall: true}, capabilities)
 	require.NoError(t, err)
 	rendered, err := engine.Render(c, v)
 	if err != nil {
@@ -59,7 +60,7 @@ func TestTheChartRefusesValuesThatItDoesNotKnow(t *testing.T) {
 	} {
 		values, err := strvals.Parse(x.set)
 		require.NoError(t, err)
-		_, err = chartutil.ToRenderValues(c, values, chartutil.ReleaseOptions{Name: "mooring"}, nil)
+		_, err = util.ToRenderValues(c, values, common.ReleaseOptions{Name: "mooring"}, nil)
 		require.ErrorContains(t, err, x.says, x.set)
 	}
 	// Every value can be given: it is asked for here as it is by default.

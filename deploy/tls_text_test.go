@@ -7,9 +7,10 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"helm.sh/helm/v3/pkg/chart/loader"
-	"helm.sh/helm/v3/pkg/chartutil"
-	"helm.sh/helm/v3/pkg/engine"
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/common/util"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	"helm.sh/helm/v4/pkg/engine"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -57,7 +58,7 @@ func TestAnUpgradeKeepsTheSettingOfTLSText(t *testing.T) {
 		loaded, err := loader.Load("helm/mooring")
 		require.NoError(t, err)
 		set := map[string]any{"agent": map[string]any{"tlsText": c.value}, "tls": map[string]any{"mode": "certManager"}}
-		values, err := chartutil.ToRenderValues(loaded, set, chartutil.ReleaseOptions{Namespace: "m"}, nil)
+		values, err := util.ToRenderValues(loaded, set, common.ReleaseOptions{Namespace: "m"}, nil)
 		require.NoError(t, err)
 		provider := lookups{fake.NewSimpleDynamicClient(runtime.NewScheme(), live...)}
 		rendered, err := engine.RenderWithClientProvider(loaded, values, provider)

@@ -107,7 +107,7 @@ readonly servers_programs=(ferretdb mysqlserver)
 readonly engine_releases=(mysql-5.7 mysql-8.0 mysql-8.4 mysql-9 mongodb-7.0 mongodb-8)
 
 # Client libraries for the tests in cmd/test/drivers, from conda-forge, npm and Debian.
-readonly driver_conda_packages=(python=3.13 django=6 psycopg=3 sqlalchemy=2 pymysql=1 pymongo=4 redis-py=7 nodejs=22 openjdk=17)
+readonly driver_conda_packages=(python=3.13 django=6 psycopg=3 sqlalchemy=2 pymysql=1 pymongo=4 redis-py=7 nodejs=26 openjdk=17)
 readonly driver_npm_packages=(postgres@3 mysql2@3 redis@6)
 readonly driver_debian_packages=(libpostgresql-jdbc-java libmariadb-java)
 

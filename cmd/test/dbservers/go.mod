@@ -1,6 +1,6 @@
 module github.com/mooring-dev/mooring/cmd/test/dbservers
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/FerretDB/FerretDB v1.24.0

@@ -5,7 +5,7 @@ import (
 	"path"
 	"path/filepath"
 
-	"helm.sh/helm/v3/pkg/chart/loader"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"sigs.k8s.io/yaml"
 
 	"github.com/mooring-dev/mooring/cmd/internal/dist/oci"

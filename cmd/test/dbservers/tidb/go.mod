@@ -1,7 +1,7 @@
 // Pins the TiDB that "setup.sh tidb" compiles for the scenarios.
 module github.com/mooring-dev/mooring/cmd/test/dbservers/tidb
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/pingcap/tidb/cmd/tidb-server
 

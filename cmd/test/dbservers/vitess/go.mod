@@ -1,7 +1,7 @@
 // Pins the Vitess that "setup.sh vitess" compiles for the scenarios.
 module github.com/mooring-dev/mooring/cmd/test/dbservers/vitess
 
-go 1.26.8
+go 1.27.0
 
 tool (
 	vitess.io/vitess/go/cmd/mysqlctld

@@ -1,6 +1,6 @@
 module github.com/mooring-dev/mooring/cmd/test/drivers/testdata/gaussdb
 
-go 1.26
+go 1.27.0
 
 require gitee.com/opengauss/openGauss-connector-go-pq v1.0.4
 
