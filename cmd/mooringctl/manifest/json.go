@@ -39,11 +39,9 @@ func parseJSON(text []byte) ([]*yaml.Node, bool) {
 			node.Kind = yaml.SequenceNode
 		case nil:
 			node.Value = "null"
+			node.Tag = "!!null"
 		default:
-			node.Value = fmt.Sprint(token)
-			if _, quoted := token.(string); quoted {
-				node.Style = yaml.DoubleQuotedStyle
-			}
+			setScalar(node, token)
 		}
 		parent := open[len(open)-1]
 		parent.Content = append(parent.Content, node)
@@ -52,6 +50,25 @@ func parseJSON(text []byte) ([]*yaml.Node, bool) {
 		}
 		if len(open) > maxDepth {
 			return nil, false
+		}
+	}
+}
+
+// setScalar gives a node the value and the type of a string, a boolean or a number.
+func setScalar(node *yaml.Node, token json.Token) {
+	node.Value = fmt.Sprint(token)
+
+	switch token := token.(type) {
+	case string:
+		node.Style = yaml.DoubleQuotedStyle
+	case bool:
+		node.Tag = "!!bool"
+	case json.Number:
+		node.Tag = "!!int"
+
+		_, err := token.Int64()
+		if err != nil {
+			node.Tag = "!!float"
 		}
 	}
 }

@@ -114,7 +114,7 @@ func TestErrorsNameTheLineFieldValueAndAcceptedForm(t *testing.T) {
 		{drill + "# caf\xe9\n", `:10: the text is not UTF-8 or UTF-16: save the file as UTF-8`},
 		{drill + "---\n[a]\n", `:11: expected a Kubernetes resource with the fields apiVersion and kind`},
 		{"apiVersion: v1\nkind: List\nitem: []\n", `:3: item: unknown field: the resources of a List belong in items`},
-		{"```yaml\n" + drill, `: invalid YAML or JSON: found character that cannot start any token; remove the Markdown code fence on line 1`},
+		{"```yaml\n" + drill, `:1: invalid YAML or JSON: found character that cannot start any token; remove the Markdown code fence on line 1`},
 		{"a: b\nc:\u00a0d\ne: f\n", `:2: invalid YAML or JSON: could not find expected ':'; replace the non-breaking space on line 2 with a normal space`},
 		{"# nothing\n", `: the input contains no resources`},
 		{"a: b\nc: d: e\n", `:2: invalid YAML or JSON: mapping values are not allowed in this context`},

@@ -4,12 +4,12 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -109,8 +109,6 @@ func toUTF8(name string, data []byte) ([]byte, error) {
 	return text, nil
 }
 
-var syntaxError = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)`)
-
 func parseYAML(name string, text []byte) ([]*yaml.Node, error) {
 	var roots []*yaml.Node
 	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
@@ -130,9 +128,16 @@ func parseYAML(name string, text []byte) ([]*yaml.Node, error) {
 // explainSyntax adds the likely cause to a syntax error. Text from web pages and chats often has these faults.
 func explainSyntax(name string, text []byte, err error) error {
 	reason := err.Error()
-	if match := syntaxError.FindStringSubmatch(reason); match != nil {
-		name, reason = strings.TrimSuffix(name+":"+match[1], ":"), match[2]
+	if syntax, ok := errors.AsType[*yaml.LoadError](err); ok {
+		reason = syntax.Message
+
+		// The context is where the faulty construct starts. The parser may notice the fault only on a later line.
+		line := cmp.Or(syntax.ContextMark.Line, syntax.Mark.Line)
+		if line > 0 {
+			name = fmt.Sprintf("%s:%d", name, line)
+		}
 	}
+
 	lines := "\n" + string(text)
 	for _, cause := range []struct{ text, remedy string }{
 		{"\n\t", "indent line %d with spaces, not tabs"},

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"helm.sh/helm/v4/pkg/chart/common"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"sigs.k8s.io/yaml"
 )
@@ -145,9 +146,18 @@ func TestChartHasASemanticVersionAndTheImageTag(t *testing.T) {
 		require.Equal(t, c.tag, chart.Metadata.AppVersion)
 		require.Equal(t, source.Metadata.KubeVersion, chart.Metadata.KubeVersion)
 		require.Equal(t, source.Values, chart.Values)
-		require.ElementsMatch(t, source.Templates, chart.Templates)
-		require.ElementsMatch(t, source.Files, chart.Files)
+		require.Equal(t, contents(source.Templates), contents(chart.Templates))
+		require.Equal(t, contents(source.Files), contents(chart.Files))
 	}
+}
+
+// contents omits the times of the files, which a release does not keep.
+func contents(files []*common.File) map[string]string {
+	byName := map[string]string{}
+	for _, f := range files {
+		byName[f.Name] = string(f.Data)
+	}
+	return byName
 }
 
 func TestKrewManifestMatchesItsArchives(t *testing.T) {

@@ -129,7 +129,7 @@ func TestFilesAreReadStrictly(t *testing.T) {
 		"good":         {good, ""},
 		"typing error": {good + "extra: 1\n", "extra"},
 		"other kind":   {"apiVersion: v1\nkind: Pod\n", `"Pod"`},
-		"not YAML":     {"\t", "invalid YAML"},
+		"not YAML":     {"a:\n\tb: c", "invalid YAML"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "x.yaml")
