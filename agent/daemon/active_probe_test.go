@@ -28,6 +28,12 @@ func TestOnlySizingActsOnActiveProbes(t *testing.T) {
 		"agent/advisor/inspection/instance.go":   true, // likewise for facts; it changes nothing
 		"agent/database/budget/budget.go":        true, // it declines optional work when connections are scarce
 		"agent/database/pgfiles/monitor.go":      true, // it reads files only for a server whose probe reports no role
+		"agent/resources/profile/book.go":        true, // a replica gets no advice to shrink
+		"agent/advisor/rules/leftovers.go":       true, // a replication slot has a field of that name
+
+		// These only hide the probe's own statements. The last also waits until the server answers.
+		"agent/daemon/counters.go": true, "agent/daemon/record_search.go": true,
+		"agent/advisor/inspection/workload.go": true, "agent/advisor/plans/workload.go": true,
 	}
 	seen := map[string]bool{}
 	for _, dir := range []string{

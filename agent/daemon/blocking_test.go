@@ -91,6 +91,7 @@ func componentLocks(a *Agent) map[sync.Locker]string {
 			}
 			pointer := reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Interface()
 			switch pointer.(type) {
+			case *cri.Runtime: // it answers with its own lock, which it never holds for long
 			case *sync.Mutex, *sync.RWMutex:
 				locks[pointer.(sync.Locker)] = v.Type().String() + "." + v.Type().Field(i).Name
 			default:

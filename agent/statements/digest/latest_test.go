@@ -22,10 +22,10 @@ func TestLatestReadsTheKernelOnlyForAWantedText(t *testing.T) {
 	b.kernel.read = nil
 	for range 3 {
 		b.now = b.now.Add(time.Second)
-		b.run("a", "dump", time.Millisecond, false)
+		b.run("a", "dump 1", time.Millisecond, false)
 
 		text, at := b.table.Latest("a", isDump)
-		require.Equal(t, "dump", text)
+		require.Equal(t, "dump ?", text)
 		require.Equal(t, b.now, at, "it waits for no tick")
 	}
 }

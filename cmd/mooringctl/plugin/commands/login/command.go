@@ -51,7 +51,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 		Example: "  " + c.Name + " login orders -n shop --features plans,audit | kubectl exec -i -n shop orders-0 -- psql -U postgres\n" +
 			"  " + c.Name + " login orders -n shop --check\n" +
 			"  " + c.Name + " login orders -n shop --rotate | psql -h orders-rw -U postgres\n" +
-			"  " + c.Name + " login orders -n shop --features plans --dry-run >login.yaml",
+			"  " + c.Name + " login orders -n shop --features plans --dry-run > login.yaml",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.check && plugin.OnlyFlags(cmd.Flags(), "check") != nil {
