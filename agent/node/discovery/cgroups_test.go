@@ -14,14 +14,14 @@ func TestCgroupDisplayNames(t *testing.T) {
 		"/system.slice/postgresql.service": "postgresql.service",
 		"/system.slice/x.service/below":    "x.service",
 		"/user.slice/user-1000.slice/session-3.scope": "session-3.scope",
-		"/docker/" + id:                         id[:12],
-		"/system.slice/docker-" + id + ".scope": id[:12],
-		"/kubepods/burstable/pod1234/" + id:     id[:12],
+		"/docker/" + id:                                                       id[:12],
+		"/system.slice/docker-" + id + ".scope":                               id[:12],
+		"/kubepods/burstable/pod1234/" + id:                                   id[:12],
 		"/kubepods.slice/kubepods-pod1.slice/cri-containerd-" + id + ".scope": id[:12],
 		"/kubepods.slice/kubepods-pod1.slice/crio-" + id + ".scope":           id[:12],
 		"/machine.slice/libpod-" + id + ".scope/container":                    id[:12],
-		"/k8s.io/my-container":           "my-container",
-		"/docker/" + strings.ToUpper(id): strings.ToUpper(id),
+		"/k8s.io/my-container":                                                "my-container",
+		"/docker/" + strings.ToUpper(id):                                      strings.ToUpper(id),
 	}
 	for path, want := range tests {
 		t.Run(path, func(t *testing.T) { require.Equal(t, want, displayName(path)) })
