@@ -67,7 +67,7 @@ func Probe() (string, error) {
 		return "", fmt.Errorf("connect to systemd: %w (required only for databases that run as host services)", err)
 	}
 	defer c.Close()
-	version, err := c.GetManagerProperty("Version")
+	version, err := c.GetManagerPropertyContext(ctx, "Version")
 	if err != nil {
 		return "", fmt.Errorf("get the systemd version: %w", err)
 	}

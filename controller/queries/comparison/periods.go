@@ -25,7 +25,7 @@ const (
 )
 
 // ErrNotRecorded means that the history has no change of the requested kind.
-var ErrNotRecorded = errors.New("Mooring has recorded no such change")
+var ErrNotRecorded = errors.New("the history has no such change")
 
 // EarlierDays are the ages of the days that show what is usual at a time of day.
 func EarlierDays() []int { return []int{1, 2, 7} }

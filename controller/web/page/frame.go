@@ -73,18 +73,6 @@ type Main struct {
 	Halted bool
 }
 
-// download returns a file to save.
-func download(name, contentType, content string) Main {
-	return Main{
-		File:        name,
-		contentType: contentType,
-		content: func(w io.Writer) error {
-			_, err := io.WriteString(w, content)
-			return err
-		},
-	}
-}
-
 // Status returns the HTTP status.
 func (m Main) Status() int {
 	if m.redirect != "" {
