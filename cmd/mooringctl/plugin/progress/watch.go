@@ -8,6 +8,8 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -77,8 +79,11 @@ func Watch(ctx context.Context, c *plugin.Client, f *Watcher) error {
 // watchOnce runs one watch request until the resource finishes or the watch ends.
 func watchOnce(ctx context.Context, c *plugin.Client, f *Watcher) (done bool, err error) {
 	o := f.Object
-	// Start the watch before the first Get, so that no update is missed.
-	w, err := f.Watch(ctx, f.List, client.InNamespace(o.GetNamespace()), client.MatchingFields{"metadata.name": o.GetName()})
+
+	// Start the watch before the first Get, so that no update is missed. Without a resource version, Kubernetes 1.34 waits for
+	// progress notifications that an older etcd never sends.
+	fromCache := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
+	w, err := f.Watch(ctx, f.List, fromCache, client.InNamespace(o.GetNamespace()), client.MatchingFields{"metadata.name": o.GetName()})
 	if err != nil {
 		return false, err
 	}
@@ -111,7 +116,7 @@ func watchOnce(ctx context.Context, c *plugin.Client, f *Watcher) (done bool, er
 				return false, apierrors.FromObject(e.Object)
 			}
 			now, ok := e.Object.(client.Object)
-			if !ok || now.GetName() != o.GetName() {
+			if !ok || now.GetName() != o.GetName() || isOlder(now, o) {
 				continue
 			}
 			if e.Type == watch.Deleted {
@@ -122,6 +127,12 @@ func watchOnce(ctx context.Context, c *plugin.Client, f *Watcher) (done bool, er
 			}
 		}
 	}
+}
+
+// isOlder recognizes the versions that the API server's cache had before the first Get.
+func isOlder(event, read client.Object) bool {
+	order, err := resourceversion.CompareResourceVersion(event.GetResourceVersion(), read.GetResourceVersion())
+	return err == nil && order < 0
 }
 
 // handle passes one version to the callback and reports whether the resource has finished.
