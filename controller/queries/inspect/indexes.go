@@ -20,8 +20,14 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
 
-// An agent waits this long for its statements to be planned: for a whole plan, and for the part of one statement.
-const planWait, partWait = 8 * time.Second, 2 * time.Second
+// An agent waits this long for its statements to be planned.
+const (
+	// refreshWait is for a whole plan that is to be new, and cachedWait for one with the latest results.
+	refreshWait = 8 * time.Second
+	cachedWait  = 500 * time.Millisecond
+	// partWait is for the part of one statement.
+	partWait = 2 * time.Second
+)
 
 // Workloads asks the node agents for the index advice of all their statements.
 type Workloads interface {
@@ -126,7 +132,12 @@ func checkDatabases(databases map[databaseKey][]*cluster, namespace, name string
 func (x audit) indexPlan(ctx context.Context, key databaseKey, clusters []*cluster) (_ query.IndexPlan, running bool) {
 	readings := x.readAll(ctx, clusters)
 	members := membersOf(readings)
-	x.addWorkloads(ctx, clusters, members, planWait)
+
+	wait := cachedWait
+	if x.spec.Refresh {
+		wait = refreshWait
+	}
+	x.addWorkloads(ctx, clusters, members, wait)
 
 	var exemptions []*agentpb.CheckExemption
 	for _, c := range clusters {
