@@ -272,7 +272,8 @@
 // times fsync (about 80 ns). In tracepoint mode, a kprobe also runs for every send that waits.
 //
 // Cache misses dominate the cost of a statement. A program should look up its connection once per call, read user
-// memory once, and skip additions of zero. BenchmarkStatement, BenchmarkSystemCall, BenchmarkSystemCallCost and
+// memory once, and skip additions of zero. It should mark each rare case with unlikely, so that the loader moves that
+// code away (rare_code.go). BenchmarkStatement, BenchmarkSystemCall, BenchmarkSystemCallCost and
 // BenchmarkInstructions measure the programs, and "make bench-hooks" profiles them in real servers.
 //
 // # Maps

@@ -160,6 +160,11 @@ func recvArgs() (uint8, error) {
 
 // newTimerCollection loads statement programs with their automaton, if they run one.
 func newTimerCollection(spec *ebpf.CollectionSpec, c Capacity) (*ebpf.Collection, error) {
+	err := moveRareCode(spec)
+	if err != nil {
+		return nil, err
+	}
+
 	c.resize(spec)
 	if kernel.AllocatesOnDemand() {
 		spec.Maps["digests"].Flags |= unix.BPF_F_NO_PREALLOC // see "Maps" in the package documentation
@@ -177,6 +182,11 @@ func newTimerCollection(spec *ebpf.CollectionSpec, c Capacity) (*ebpf.Collection
 
 // loadWithSharedMaps loads further programs, which use the maps of the statement programs.
 func (pr *programs) loadWithSharedMaps(spec *ebpf.CollectionSpec) (*ebpf.Collection, error) {
+	err := moveRareCode(spec)
+	if err != nil {
+		return nil, err
+	}
+
 	pr.capacity.resize(spec)
 	shared := map[string]*ebpf.Map{}
 	for name, wanted := range spec.Maps {

@@ -68,7 +68,7 @@ static __always_inline struct query_settings *settings_for_socket(struct sock *s
 {
 	struct query_settings *set = settings_for(sk);
 
-	return set && (sk->__sk_common.skc_family != AF_UNIX || has_address(sk)) ? set : NULL;
+	return set && (likely(sk->__sk_common.skc_family != AF_UNIX) || has_address(sk)) ? set : NULL;
 }
 
 /* find_io_call fills in call. It returns 0 for an unsupported system call. */
@@ -110,7 +110,7 @@ static __always_inline struct connection *connection_of(struct sock *sk, const s
 	struct connection *c = bpf_map_lookup_elem(&connections, &key);
 	struct server *server;
 
-	if (c)
+	if (likely(c))
 		prefetch_connection(c);
 	/* The previous connection at this address was closed unnoticed. */
 	if (unlikely(!with_fentry && c && c->cookie != cookie_of(sk))) {
@@ -119,7 +119,7 @@ static __always_inline struct connection *connection_of(struct sock *sk, const s
 		c = NULL;
 	}
 	/* A process stays with its server, so the server need not be looked up each time. */
-	if (__builtin_expect(c && still_watched(c->slot), 1))
+	if (likely(c && still_watched(c->slot)))
 		return c;
 	server = server_by(set);
 	if (!server || !server_side(sk, server->slot))
@@ -192,14 +192,14 @@ int BPF_PROG(on_received, struct sock *sk, int n, int flags)
 	/* Most servers try to receive right after a reply, which changes nothing. */
 	if ((n < 0 && is_still_idle(sk)) || !find_io_call(&call))
 		return 0;
-	c = n > 0 ? connection_of(sk, set, n) : known_connection(sk);
+	c = likely(n > 0) ? connection_of(sk, set, n) : known_connection(sk);
 	if (!c)
 		return 0;
 	if (is_deferred(c)) {
 		read_deferred(c, n > 0 ? call.at : 0);
 		reload_call(ctx, &sk, &n, &call);
 	}
-	if (n <= 0) {
+	if (unlikely(n <= 0)) {
 		if (is_tls_shutdown(c, sk))
 			return 0;
 		if (n != -EAGAIN)
@@ -212,7 +212,7 @@ int BPF_PROG(on_received, struct sock *sk, int n, int flags)
 	}
 	c->hook.socket.descriptor = call.descriptor;
 	tcp = bpf_skc_to_tcp_sock(sk);
-	if (tcp)
+	if (likely(tcp))
 		save_arrival(c, tcp, tcp->inet_conn.icsk_ack.lrcvtime);
 	count_received(c, tcp ? tcp->copied_seq : 0, (__u32)n);
 	socket_received(c, call.at, call.size, (__u32)n);
@@ -248,7 +248,7 @@ struct {
 /* note_sent accounts for the result of a send, whatever its bytes are. */
 static __always_inline void note_sent(struct connection *c, struct sock *sk, const struct tcp_sock *tcp, int n)
 {
-	if (n <= 0)
+	if (unlikely(n <= 0))
 		return;
 	count_sent(c, tcp ? tcp->write_seq : 0, (__u32)n);
 	if (tcp && unlikely(client_closed(sk)))

@@ -35,7 +35,7 @@ static __always_inline __u32 whole_ticks(__u32 since)
 {
 	__s32 ticks = (__u32)bpf_jiffies64() - since;
 
-	return ticks > 1 ? ticks - 1 : 0;
+	return unlikely(ticks > 1) ? ticks - 1 : 0;
 }
 
 /* save_arrival is called at each receive, with the tick at which the socket last received data. */

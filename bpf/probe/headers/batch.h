@@ -132,7 +132,7 @@ __noinline int name_batch(connection_arg of)
 /* close_members decides what a request counts under, once all its statements have been received. */
 static __always_inline void close_members(struct connection *c)
 {
-	if (!c->members)
+	if (likely(!c->members))
 		return;
 	if (c->notes & NOTE_BATCH) {
 		name_batch(connection_to_arg(c));

@@ -92,7 +92,7 @@ static __always_inline int last_number(__u64 early, __u64 last, __u64 *number)
 	__u64 other;
 
 	*number = decimal_end(last, &other);
-	if (!other) {
+	if (unlikely(!other)) {
 		*number += 100000000 * decimal_end(early, &other);
 		last = early;
 	}

@@ -32,7 +32,7 @@ static __always_inline void distribute(struct distribution *d, __u64 ns)
 /* classic_bucket is classic_index, with less work for the durations that most statements have. */
 static __always_inline __u64 classic_bucket(__u64 ns)
 {
-	if (ns > 500 * US)
+	if (unlikely(ns > 500 * US))
 		return classic_index(ns);
 	return above(ns, 50 * US) + above(ns, 100 * US) + above(ns, 250 * US);
 }
@@ -83,11 +83,11 @@ static __always_inline void count_operation(const struct connection *c, __u8 ope
 	if (!v)
 		return;
 	own = &v->stripes[bpf_get_smp_processor_id() % STRIPES];
-	if (c->blocked)
+	if (unlikely(c->blocked))
 		__sync_fetch_and_add(&v->blocked, c->blocked);
 	if (c->rows)
 		__sync_fetch_and_add(&own->rows, c->rows);
-	if (c->statements > 1)
+	if (unlikely(c->statements > 1))
 		__sync_fetch_and_add(&v->more, c->statements - 1);
 	__sync_fetch_and_add(&own->in, c->in);
 	__sync_fetch_and_add(&own->out, c->out);

@@ -11,19 +11,19 @@
 /* digest_of returns the digest of a finished request, or 0 if only the agent can determine it. */
 static __always_inline __u32 digest_of(struct connection *c, __u8 operation)
 {
-	if (operation == QUERY_TLS)
+	if (unlikely(operation == QUERY_TLS))
 		return DIGEST_TLS;
-	if (operation == QUERY_AUTH)
+	if (unlikely(operation == QUERY_AUTH))
 		return DIGEST_NONE;
 #ifndef QUERY_LEGACY
-	if (c->counted)
+	if (unlikely(c->counted))
 		return digest_of_text(c, c->counted);
 #endif
-	if (c->notes & NOTE_BATCH)
+	if (unlikely(c->notes & NOTE_BATCH))
 		return DIGEST_BATCH;
-	if (operation == QUERY_PREPARE || operation == QUERY_PING)
+	if (unlikely(operation == QUERY_PREPARE || operation == QUERY_PING))
 		return DIGEST_NONE;
-	if (c->digest)
+	if (likely(c->digest))
 		return c->digest;
 	if (c->text)
 		return digest_of_text(c, c->text);
@@ -36,11 +36,11 @@ static __always_inline struct digest_value *digest_counters(struct connection *c
 	struct digest_key key = {.slot = c->slot, .digest = digest};
 	struct digest_value *v;
 
-	if (digest <= DIGEST_UNSAMPLED || digest == DIGEST_BATCH)
+	if (unlikely(digest <= DIGEST_UNSAMPLED || digest == DIGEST_BATCH))
 		v = lookup_or_create(&digests, &key, c->slot, LOSS_DIGESTS_FULL);
 	else
 		v = bpf_map_lookup_elem(&digests, &key);
-	if (!v)
+	if (unlikely(!v))
 		c->cached.hash = 0;
 	return v;
 }
@@ -70,10 +70,12 @@ static __always_inline int count_digest(struct connection *c, __u32 digest, __u6
 
 	if (!v)
 		return 0;
-	add_nonzero(&v->errors, c->error);
+	if (unlikely(c->error))
+		__sync_fetch_and_add(&v->errors, c->error);
 	add_nonzero(&v->rows, c->rows);
 #ifndef QUERY_LEGACY
-	add_nonzero(&v->abandoned, (c->notes & NOTE_ABANDONED) != 0);
+	if (unlikely(c->notes & NOTE_ABANDONED))
+		__sync_fetch_and_add(&v->abandoned, 1);
 	if (unlikely(c->notes & NOTE_SPENT)) {
 		add_nonzero(&v->cpu, ns - spent->run_queue - spent->queued - spent->disk - spent->client -
 					     spent->asleep - spent->unattributed);

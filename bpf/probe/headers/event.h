@@ -271,7 +271,7 @@ static __always_inline struct text_event *text_scratch(void)
 	__u32 zero = 0;
 	struct text_scratch *found = bpf_map_lookup_elem(&scratch, &zero);
 
-	if (!found)
+	if (unlikely(!found))
 		return NULL;
 	/* The verifier rejects an offset that is added before the check. */
 	asm volatile("" : "+r"(found));

@@ -11,9 +11,9 @@
 /* final_operation returns the operation of a request that has been received completely. */
 static __always_inline __u8 final_operation(const struct connection *c)
 {
-	if (protocol_check(c, ONLY_PREPARES))
+	if (unlikely(protocol_check(c, ONLY_PREPARES)))
 		return QUERY_PREPARE;
-	return protocol_check(c, ONLY_FETCHES) ? QUERY_FETCH : c->operation;
+	return unlikely(protocol_check(c, ONLY_FETCHES)) ? QUERY_FETCH : c->operation;
 }
 
 /* A connection buffers counts of up to this many bytes, as long as the probe has seen all of them. */
@@ -24,8 +24,8 @@ static __always_inline void count_traffic(struct connection *c, int now)
 {
 	struct server_traffic *t;
 
-	if (!now && (c->history & HISTORY_REPORTED) && c->bytes.seen == c->bytes.carried &&
-	    c->bytes.seen < TRAFFIC_KEPT)
+	if (likely(!now && (c->history & HISTORY_REPORTED) && c->bytes.seen == c->bytes.carried &&
+		   c->bytes.seen < TRAFFIC_KEPT))
 		return;
 	t = traffic_of(c->slot);
 	if (!t || t->slot != c->slot || (!c->bytes.seen && !c->bytes.carried))
@@ -102,17 +102,17 @@ static __always_inline __u8 record_reasons(struct connection *c, __u8 operation,
 
 	if (!r || r->slot != c->slot)
 		return 0;
-	if (r->slow && ns >= r->slow) {
+	if (r->slow && unlikely(ns >= r->slow)) {
 		struct server_traffic *t = traffic_of(c->slot);
 
 		why |= RECORD_SLOW;
 		if (t)
 			__sync_fetch_and_add(&t->slow, 1);
 	}
-	if (c->error && r->slow)
+	if (unlikely(c->error) && r->slow)
 		why |= RECORD_FAILED;
 #ifndef QUERY_LEGACY
-	if (r->slow && (c->notes & NOTE_ABANDONED))
+	if (unlikely(c->notes & NOTE_ABANDONED) && r->slow)
 		why |= RECORD_SLOW;
 #endif
 	if (unlikely(r->audit))
@@ -138,8 +138,8 @@ static __always_inline __u8 session_change(struct connection *c, __u8 operation)
 	}
 	note_statement(c);
 	/* Report only the first switch, because some clients switch before each statement. */
-	if ((c->flags & (REQ_CHANGES_DB | CONN_DB_CHANGED)) != REQ_CHANGES_DB || !has_trait(c->protocol, TRAIT_USE) ||
-	    c->error)
+	if (likely((c->flags & (REQ_CHANGES_DB | CONN_DB_CHANGED)) != REQ_CHANGES_DB) ||
+	    !has_trait(c->protocol, TRAIT_USE) || c->error)
 		return 0;
 	c->flags |= CONN_DB_CHANGED;
 	return SESSION_MOVED;
@@ -177,7 +177,7 @@ static __always_inline void finish(void *ctx, struct connection *c, __u64 key)
 	digest = unknown_to_verifier(c, digest);
 	why = unknown_to_verifier(c, record_reasons(c, operation, ns));
 	/* The audit record names the audited statement of a batch, not the batch. */
-	if ((c->notes & NOTE_BATCH) && (why & RECORD_AUDITED)) {
+	if (unlikely(why & RECORD_AUDITED) && (c->notes & NOTE_BATCH)) {
 		audit = why;
 		why = 0;
 	}
@@ -186,7 +186,7 @@ static __always_inline void finish(void *ctx, struct connection *c, __u64 key)
 			count_digest(c, DIGEST_UNSAMPLED, ns, native);
 		why = 0;
 	}
-	if (audit)
+	if (unlikely(audit))
 		digest = c->text ? c->digest : DIGEST_UNSAMPLED;
 	why = unknown_to_verifier(c, why | audit);
 	if (unlikely(why) && admit_record(c->slot, why, record_effect(c, operation)))
@@ -195,7 +195,7 @@ static __always_inline void finish(void *ctx, struct connection *c, __u64 key)
 	if (unlikely(c->error | c->code))
 		count_error(c);
 	session = session_change(c, operation);
-	if (session)
+	if (unlikely(session))
 		emit_session(ctx, c, key, session, c->sent);
 	count_traffic(c, 0);
 	count_totals(c);

@@ -90,7 +90,8 @@ static __always_inline void start_request(struct connection *c, __u64 n)
 #else
 	note_wakeup(c, &c->key, previous);
 	/* The trace context of a text that was only prepared is that of its first execution. */
-	c->notes &= c->operation == QUERY_PREPARE || protocol_check(c, HAS_NO_STATEMENT) ? NOTE_TRACED : 0;
+	if (unlikely(c->notes))
+		c->notes &= c->operation == QUERY_PREPARE || protocol_check(c, HAS_NO_STATEMENT) ? NOTE_TRACED : 0;
 	forget_long_text(c);
 	c->answered = 0;
 	c->queued = 0;
@@ -117,20 +118,20 @@ static __always_inline void start_request(struct connection *c, __u64 n)
  */
 static __always_inline int record_receive(struct connection *c, __u64 n)
 {
-	if (is_ignored(c)) {
+	if (unlikely(is_ignored(c))) {
 		count_stream(c, n, 0);
 		if (c->flags & CONN_NO_REPLIES)
 			count_audit_gap(c);
 		return 0;
 	}
-	if (c->phase != PHASE_IDLE) {
+	if (unlikely(c->phase != PHASE_IDLE)) {
 		c->in += n;
 #ifndef QUERY_LEGACY
 		time_checkpoint(c, c->waiting_since ? SPAN_EXCLUDED :
 				   c->notes & NOTE_POLLED ? SPAN_RECEIVING : SPAN_WORKING);
 		c->notes &= ~NOTE_POLLED;
 #endif
-		if (c->waiting_since)
+		if (unlikely(c->waiting_since))
 			exclude_client_wait(c);
 		return protocol_check(c, WANTS_MORE_BYTES);
 	}
@@ -157,10 +158,10 @@ static __always_inline void record_send(struct connection *c, __u64 n)
 	if (!c->first)
 		c->first = c->sent;
 #ifndef QUERY_LEGACY
-	time_checkpoint(c, c->stalled ? SPAN_STALLED : SPAN_WORKING);
+	time_checkpoint(c, unlikely(c->stalled) ? SPAN_STALLED : SPAN_WORKING);
 	c->notes &= ~NOTE_POLLED;
 #endif
-	if (c->stalled) {
+	if (unlikely(c->stalled)) {
 		c->blocked += c->sent - c->stalled;
 		c->stalled = 0;
 	}
@@ -227,7 +228,7 @@ static __always_inline int process_send(struct connection *c, __u64 key, __u64 a
 {
 	int first, starts;
 
-	if (is_ignored(c)) {
+	if (unlikely(is_ignored(c))) {
 		count_stream(c, 0, n);
 		return 0;
 	}
@@ -248,8 +249,8 @@ static __always_inline int process_send(struct connection *c, __u64 key, __u64 a
 	}
 	first = c->phase == PHASE_REQUEST;
 	/* A server that is still reading a pipeline may resume in the middle of a message. */
-	starts = first && (!c->first || (c->flags & REQ_OPEN));
-	if (c->phase == PHASE_IDLE) {
+	starts = first && (likely(!c->first) || (c->flags & REQ_OPEN));
+	if (unlikely(c->phase == PHASE_IDLE)) {
 		if (n >= GREETING_MIN)
 			c->flags &= ~CONN_UNGREETED;
 		if (!c->first && (c->started ? c->flags & REQ_STARTS_STREAM : !(c->flags & CONN_STREAM)))
@@ -265,7 +266,7 @@ static __always_inline int process_send(struct connection *c, __u64 key, __u64 a
 	if (dispatch_among(traits, c->protocol, read_unsolicited, c, at, extent, n, 0))
 		return SENT_ALL;
 	record_send(c, n);
-	if (c->operation == QUERY_TLS)
+	if (unlikely(c->operation == QUERY_TLS))
 		return 0;
 	return dispatch_among(traits, c->protocol, read_reply, c, key, at, extent, n, first, starts);
 }

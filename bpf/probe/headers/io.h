@@ -46,7 +46,7 @@ __noinline int count_request(connection_arg of)
 	protocol_handle(c, ON_REPLY_END, 0);
 	time_finalize(c);
 	finish(NULL, c, c->key);
-	if (in_transaction(c)) {
+	if (unlikely(in_transaction(c))) {
 		if (unlikely(c->detached) && c->status > STATUS_IDLE)
 			count_detached(connection_to_arg(c));
 		count_in_transaction(connection_to_arg(c));
@@ -116,7 +116,7 @@ static __always_inline void finish_previous(struct connection *c, __u64 n)
 /* parse_received parses n bytes at address at, for which record_receive has returned wanted. */
 static __always_inline void parse_received(struct connection *c, __u64 at, __u64 n, int wanted)
 {
-	if (c->missing && !protocol_check(c, READS_MISSING_TEXT)) {
+	if (unlikely(c->missing) && !protocol_check(c, READS_MISSING_TEXT)) {
 		read_missing(connection_to_arg(c), at, n);
 		if (!c->missing && speaks_sql(c))
 			reclassify(connection_to_arg(c));
@@ -130,11 +130,11 @@ static __always_inline void read_sent(struct connection *c, __u64 at, __u64 exte
 	int known;
 
 	/* Most sends on a node are not replies. */
-	if (c->phase == PHASE_IDLE && c->started && !(c->flags & (CONN_STREAM | CONN_UNSYNCED)) && !is_unparsed(c) &&
-	    !may_be_farewell(c, n) && !protocol_check(c, REPLY_UNTIMED))
+	if (unlikely(c->phase == PHASE_IDLE) && c->started && !(c->flags & (CONN_STREAM | CONN_UNSYNCED)) &&
+	    !is_unparsed(c) && !may_be_farewell(c, n) && !protocol_check(c, REPLY_UNTIMED))
 		return;
 	known = read_reply(connection_to_arg(c), at, extent, n);
-	if (!dispatch(c->protocol, count_rows, c, at, extent, n) && (known & SENT_MAYBE_ERROR))
+	if (!dispatch(c->protocol, count_rows, c, at, extent, n) && unlikely(known & SENT_MAYBE_ERROR))
 		read_trailing_error(connection_to_arg(c), at, extent < n ? extent : n);
 	if (known & SENT_ALL)
 		finish_now(c);

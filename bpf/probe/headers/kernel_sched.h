@@ -60,7 +60,11 @@ struct task_struct___counters {
 #define thread_counters struct task_struct___counters
 
 /* From Linux 5.11 on, the members of the current task can be loaded without a helper for each. */
+#ifdef QUERY_POINTERS
+#define typed_task() 1
+#else
 #define typed_task() bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_get_current_task_btf)
+#endif
 
 static __always_inline thread_counters *current_thread(void)
 {
@@ -68,6 +72,12 @@ static __always_inline thread_counters *current_thread(void)
 }
 
 #define thread_read(t, member) (typed_task() ? (t)->member : BPF_CORE_READ(t, member))
+
+/* thread_id identifies the current thread. Newer kernels inline the helper for the task, but not that for its IDs. */
+static __always_inline __u32 thread_id(void)
+{
+	return typed_task() ? (__u32)current_thread()->pid : (__u32)bpf_get_current_pid_tgid();
+}
 
 /* thread_run_delay returns how long a thread has waited for a CPU, throttling included. */
 static __always_inline __u64 thread_run_delay(thread_counters *t)

@@ -221,7 +221,7 @@ static __always_inline void set_operation(struct connection *c, __u8 found)
 {
 	c->flags &= ~(REQ_OUTCOME | REQ_MAY_WRITE | REQ_CHANGES_DB);
 	c->operation = found;
-	if (found < QUERY_OPERATIONS)
+	if (likely(found < QUERY_OPERATIONS))
 		return;
 	if (found & QUERY_MAY_WRITE) {
 		c->operation = found & ~QUERY_MAY_WRITE;

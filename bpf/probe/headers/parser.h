@@ -53,7 +53,7 @@ static __always_inline void note_acknowledgement(struct connection *c)
 static __always_inline void reset_reply(struct connection *c)
 {
 #ifndef QUERY_LEGACY
-	if (c->notes & NOTE_SPENT)
+	if (unlikely(c->notes & NOTE_SPENT))
 		__builtin_memset(&c->spent, 0, sizeof(c->spent));
 #endif
 	c->error = 0;

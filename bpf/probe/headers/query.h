@@ -20,10 +20,19 @@
 
 #define __maybe_unused __attribute__((unused))
 
-/* Keeps the code for rare cases out of the cache lines that every statement needs. */
-#ifndef unlikely
-#define unlikely(condition) __builtin_expect(!!(condition), 0)
+/*
+ * unlikely keeps the code for a rare case off the path of an ordinary statement. The compiler cannot move that code,
+ * so two empty jumps mark it for the loader: see rare_code.go. System call mode has no room for more jumps.
+ */
+#undef unlikely
+#ifdef QUERY_LEGACY
+#define unlikely(condition) (!!(condition))
+#else
+#define unlikely(condition) (__builtin_expect(!!(condition), 0) ? ({ asm volatile("goto +0; goto +0"); 1; }) : 0)
 #endif
+
+#undef likely
+#define likely(condition) (!unlikely(!(condition)))
 
 /* A global function, if the build allows them: see connection_arg. */
 #ifdef QUERY_LEGACY
@@ -135,7 +144,7 @@ static __always_inline int query_read_max(void *dst, __u64 max, __u64 n, __u64 a
 	if (n > max)
 		n = max;
 	asm volatile("" : "+r"(n));
-	return n <= max && query_read(dst, n, at);
+	return likely(n <= max && query_read(dst, n, at));
 #endif
 }
 

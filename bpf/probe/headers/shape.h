@@ -211,7 +211,7 @@ __noinline int sql_block(__u64 postgres, int done)
 	step = shape_of(s)->step;
 	kept = shape_of(s)->kept;
 	/* Only the last byte determines the state after such a block. */
-	if ((step & SHAPE_STRING) && left > SHAPE_BLOCK && inside_string((const __u64 *)text)) {
+	if (unlikely(step & SHAPE_STRING) && left > SHAPE_BLOCK && inside_string((const __u64 *)text)) {
 		shape_of(s)->step = table->steps[(step >> 16) + table->classes[text[SHAPE_BLOCK - 1]]];
 		shape_of(s)->at += SHAPE_BLOCK;
 		return 1;
@@ -266,14 +266,15 @@ static __always_inline __u64 sql_shape(struct text_event *s, int postgres)
 	__u64 kept, rest;
 
 	/* The automaton finds nothing special in these words, and the first can then be plain, too. */
-	if (first == W4('s', 'e', 'l', 'e') || first == W4('u', 'p', 'd', 'a') || first == W4('i', 'n', 's', 'e'))
+	if (likely(first == W4('s', 'e', 'l', 'e') || first == W4('u', 'p', 'd', 'a') ||
+		   first == W4('i', 'n', 's', 'e')))
 		shape_of(s)->step = (ROW_WORD + postgres * SHAPE_CLASSES) << 16 | SHAPE_PLAIN;
 	else
 		shape_of(s)->step = (ROW_START + postgres * SHAPE_CLASSES) << 16;
 	for (__u32 i = 0; i < TEXT_MAX / SHAPE_BLOCK; i++)
 		if (!sql_block(postgres, plain_block(postgres)))
 			break;
-	if (shape_of(s)->seen & SHAPE_RAW)
+	if (unlikely(shape_of(s)->seen & SHAPE_RAW))
 		return 0;
 	kept = shape_of(s)->kept & 7;
 	rest = *(__u64 *)shape_of(s)->output & ((1ULL << 8 * kept) - 1);

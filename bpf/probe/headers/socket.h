@@ -210,7 +210,7 @@ static __always_inline void close_connection(struct connection *c, __u64 left)
  */
 static __always_inline __u64 sequence_delta(__u32 *last, __u32 now, __u64 n)
 {
-	__u64 moved = *last && now ? now - *last : n;
+	__u64 moved = likely(*last && now) ? now - *last : n;
 
 	*last = now;
 	return moved;
@@ -235,11 +235,11 @@ static __always_inline int may_be_server(struct sock *sk, const struct query_set
 {
 	__u16 family = sk->__sk_common.skc_family, port = sk->__sk_common.skc_num;
 
-	if (family == AF_UNIX)
+	if (unlikely(family == AF_UNIX))
 		return 1;
 	/* A socket that was reset has lost its port. */
 	return (family == AF_INET || family == AF_INET6) &&
-	       (!port || (set->ports[port / 64 % PORT_WORDS] >> (port % 64)) & 1);
+	       (unlikely(!port) || (set->ports[port / 64 % PORT_WORDS] >> (port % 64)) & 1);
 }
 
 /* settings_for returns the settings, unless they rule out the socket. */
@@ -248,7 +248,7 @@ static __always_inline struct query_settings *settings_for(struct sock *sk)
 	__u32 zero = 0;
 	struct query_settings *set = bpf_map_lookup_elem(&settings, &zero);
 
-	return set && set->follow && may_be_server(sk, set) ? set : NULL;
+	return likely(set && set->follow && may_be_server(sk, set)) ? set : NULL;
 }
 
 /* is_client_socket reports whether a Unix socket's address is one at which a server accepts its clients. */

@@ -32,7 +32,7 @@ struct {
  */
 static __always_inline __u64 prepared_on(const struct connection *c, __u64 key)
 {
-	return c->cookie ? c->cookie : key;
+	return likely(c->cookie) ? c->cookie : key;
 }
 
 static __always_inline struct prepared_value *find_prepared(const struct prepared_key *key)

@@ -180,9 +180,8 @@ QUERY_FUNCTION int count_template(__u64 connection, __u32 slot, __u64 outcome)
 	count_step(&v->steps[TEMPLATE_STEPS], &t->last);
 	__sync_fetch_and_add(&v->statements, t->statements);
 	/* This comes last, so that the agent finds the digests in any template with calls. */
-	asm volatile("" : "+r"(outcome));
-	if (outcome <= OUTCOME_ROLLBACK)
-		__sync_fetch_and_add(&v->outcomes[outcome], 1);
+	at_most(outcome, OUTCOME_ROLLBACK);
+	__sync_fetch_and_add(&v->outcomes[outcome], 1);
 	return 0;
 }
 

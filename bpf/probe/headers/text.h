@@ -13,6 +13,12 @@
 #include "several.h"
 #include "shape.h"
 
+#ifdef QUERY_LEGACY
+#define thread_id() bpf_get_current_pid_tgid()
+#else
+#include "kernel_sched.h"
+#endif
+
 #define TEXT_SEED 0xcbf29ce484222325ULL
 
 /* The bytes of a text that one call hashes. */
@@ -65,7 +71,7 @@ static __always_inline __u32 digest_of_text(struct connection *c, __u64 hash)
 	struct text_key key = {.hash = hash, .slot = c->slot};
 	struct text_value *known;
 
-	if (hash == c->cached.hash)
+	if (likely(hash == c->cached.hash))
 		return c->cached.digest;
 	known = bpf_map_lookup_elem(&texts, &key);
 	if (!known)
@@ -201,7 +207,7 @@ static __always_inline __u64 text_shape(const struct connection *c, struct text_
 {
 	__builtin_memset(shape_of(s), 0, __builtin_offsetof(struct shape, output));
 	shape_of(s)->hash = SHAPE_SEED;
-	if (speaks_sql(c))
+	if (likely(speaks_sql(c)))
 		return sql_shape(s, has_trait(c->protocol, TRAIT_POSTGRES_SYNTAX));
 	if (is_document(c))
 		return bson_shape(s);
@@ -213,7 +219,7 @@ static __always_inline __u64 text_shape(const struct connection *c, struct text_
 static __always_inline void end_text(struct text_event *s, __u64 size)
 {
 	asm volatile("" : "+r"(size));
-	if (size > TEXT_MAX)
+	if (unlikely(size > TEXT_MAX))
 		return;
 	s->size = size;
 	*(__u64 *)(s->text + size) = 0;
@@ -230,20 +236,20 @@ static __always_inline struct text_event *copy_text(const struct connection *c, 
 	struct text_event *s;
 	__u64 n = end - text;
 
-	if (text > end || !length || !r || (r->flags & RULE_NO_TEXT) || (c->flags & CONN_UNSYNCED))
+	if (unlikely(text > end || !length || !r || (r->flags & RULE_NO_TEXT) || (c->flags & CONN_UNSYNCED)))
 		return NULL;
 	s = text_scratch();
 	if (!s)
 		return NULL;
-	s->owner = bpf_get_current_pid_tgid();
+	s->owner = thread_id();
 	s->secret = r->secret;
 	s->length = length;
-	if (n > length)
+	if (unlikely(n > length))
 		n = length;
-	if (n > TEXT_MAX)
+	if (unlikely(n > TEXT_MAX))
 		n = TEXT_MAX;
 	end_text(s, n);
-	if (query_read_max(s->text, TEXT_MAX, n, text))
+	if (likely(query_read_max(s->text, TEXT_MAX, n, text)))
 		return s;
 	count_lost_event(c->slot, LOSS_UNREADABLE, r->audit != 0);
 	return NULL;
@@ -254,7 +260,7 @@ static __always_inline __u64 seal_text(struct connection *c, struct text_event *
 {
 	if (speaks_sql(c))
 		c->temp = *(__u64 *)s->text;
-	if (s->owner != bpf_get_current_pid_tgid()) {
+	if (unlikely(s->owner != thread_id())) {
 		count_loss(c->slot, LOSS_PREEMPTED);
 		count_audit_gap(c);
 		return 0;
@@ -347,7 +353,7 @@ __noinline __u64 hash_text(connection_arg of)
 	/* The agent must see a truncated text even if it knows its start, because their statements count differently. */
 	if (unlikely(s->length > TEXT_MAX) && s->size == TEXT_MAX && hash && speaks_sql(c))
 		hash ^= 1;
-	hash = seal_text(c, s, hash ? hash : text_hash(s));
+	hash = seal_text(c, s, likely(hash) ? hash : text_hash(s));
 	if (unlikely(has_several_statements(s)))
 		c->flags |= REQ_SEVERAL;
 	if (unlikely(hash && shape_of(s)->trace))
@@ -404,14 +410,14 @@ __noinline __u64 read_text(connection_arg of, __u64 text, __u64 end, __u64 lengt
 {
 	struct connection *c = connection_from_arg(of);
 	struct text_event *s = c ? copy_text(c, text, end, length) : NULL;
-	__u64 wanted = length < TEXT_MAX ? length : TEXT_MAX;
+	__u64 wanted = likely(length < TEXT_MAX) ? length : TEXT_MAX;
 
 	if (!c || !s)
 		return 0;
-	if (sequence && s->size == length) {
+	if (unlikely(sequence) && s->size == length) {
 		append_text(s, sequence, text - 1 - sequence);
 		s->length = s->size;
-	} else if (s->size < wanted) {
+	} else if (unlikely(s->size < wanted)) {
 		/* Without room, the statement is identified by its first piece. */
 		if (keep_long_text(c->key, c->slot)) {
 			c->missing = wanted - s->size;
@@ -423,7 +429,7 @@ __noinline __u64 read_text(connection_arg of, __u64 text, __u64 end, __u64 lengt
 
 static __always_inline void forget_long_text(struct connection *c)
 {
-	if (!c->missing)
+	if (likely(!c->missing))
 		return;
 	c->missing = 0;
 	delete_long_text(c->key, c->slot);
@@ -446,7 +452,7 @@ static __always_inline __u64 read_more_text(struct connection *c, __u64 at, __u6
 		c->missing -= n;
 		return 0;
 	}
-	kept->owner = bpf_get_current_pid_tgid();
+	kept->owner = thread_id();
 	bpf_probe_read_kernel(s, __builtin_offsetof(struct text_event, text) + TEXT_MAX + 8, kept);
 	forget_long_text(c);
 	return hash_text(connection_to_arg(c));
@@ -495,16 +501,16 @@ static __always_inline int digest_dropped(const struct connection *c, __u32 dige
 {
 	struct digest_key key = {.slot = c->slot, .digest = digest};
 
-	return ((c->cached.audit_mask >> QUERY_DDL) & 1) && !bpf_map_lookup_elem(&digests, &key);
+	return unlikely((c->cached.audit_mask >> QUERY_DDL) & 1) && !bpf_map_lookup_elem(&digests, &key);
 }
 
 /* emit_if_unknown sends the captured text to the agent, unless the agent knows it. */
 static __always_inline void emit_if_unknown(void *ctx, struct connection *c, __u64 key, __u64 hash,
 					    __u8 operation, __u8 is_prepared)
 {
-	__u32 digest = hash ? digest_of_text(c, hash) : 0;
+	__u32 digest = likely(hash) ? digest_of_text(c, hash) : 0;
 
-	if (hash && (!digest || digest_dropped(c, digest)))
+	if (hash && (unlikely(!digest) || digest_dropped(c, digest)))
 		emit_text(ctx, c, key, hash, operation, is_prepared);
 #ifndef QUERY_LEGACY
 	else if (unlikely(digest && (c->cached.audit_mask & TEXT_SESSION)))
@@ -528,11 +534,11 @@ static __always_inline __u8 text_operation(struct connection *c, __u64 hash __ma
 static __always_inline __u8 text_operation(struct connection *c, __u64 hash, __u64 text, __u64 end,
 					   int mysql)
 {
-	__u64 word = hash ? c->temp : text_word(text, end);
+	__u64 word = likely(hash) ? c->temp : text_word(text, end);
 	__u8 found;
 
 	c->temp = 0;
-	if ((__u32)(word | EACH_BYTE(0x20)) == W4('s', 'e', 'l', 'e')) /* the most common case */
+	if (likely((__u32)(word | EACH_BYTE(0x20)) == W4('s', 'e', 'l', 'e'))) /* the most common case */
 		return QUERY_SELECT;
 	found = operation_of(word, text, end, mysql);
 	if (unlikely(found == QUERY_TXN && (c->flags & REQ_SEVERAL)))
@@ -545,10 +551,10 @@ static __always_inline __u8 text_operation(struct connection *c, __u64 hash, __u
 static __always_inline void set_text(struct connection *c, __u64 hash)
 {
 	c->text = hash;
-	c->digest = hash ? digest_of_text(c, hash) : 0;
-	if (c->digest && ((c->cached.audit_mask >> QUERY_DDL) & 1))
+	c->digest = likely(hash) ? digest_of_text(c, hash) : 0;
+	if (c->digest && unlikely((c->cached.audit_mask >> QUERY_DDL) & 1))
 		c->flags |= REQ_UNCLEAR;
-	if (hash)
+	if (likely(hash))
 		c->flags &= ~REQ_UNREAD;
 	else
 		c->flags |= REQ_UNREAD;

@@ -42,7 +42,7 @@ static __always_inline void time_start(struct connection *c)
 
 	mark_thread(&c->mark, t);
 	/* An I/O thread of Redis hands each command to the main thread. */
-	if (has_trait(c->protocol, TRAIT_MAIN_THREAD) && (__u32)thread_read(t, tgid) != c->mark.thread)
+	if (has_trait(c->protocol, TRAIT_MAIN_THREAD) && unlikely((__u32)thread_read(t, tgid) != c->mark.thread))
 		c->notes |= NOTE_UNSPLIT;
 }
 
@@ -121,9 +121,9 @@ static __always_inline void time_checkpoint(struct connection *c, enum time_span
 {
 	thread_counters *t = current_thread();
 
-	if (span == SPAN_STALLED || (__u32)thread_read(t, pid) != c->mark.thread ||
-	    (__u16)thread_read(t, nvcsw) != c->mark.sleeps ||
-	    (__u16)thread_read(t, nivcsw) != c->mark.preemptions || thread_read_bytes(t) != c->mark.read)
+	if (unlikely(span == SPAN_STALLED || (__u32)thread_read(t, pid) != c->mark.thread ||
+		     (__u16)thread_read(t, nvcsw) != c->mark.sleeps ||
+		     (__u16)thread_read(t, nivcsw) != c->mark.preemptions || thread_read_bytes(t) != c->mark.read))
 		time_passed(connection_to_arg(c), span);
 }
 
@@ -144,7 +144,7 @@ static __always_inline void time_finalize(struct connection *c)
 		c->spent = (struct time_split){.queued = c->spent.queued, .client = c->blocked, .unattributed = left};
 		c->notes |= NOTE_SPENT;
 	}
-	if (!(c->notes & NOTE_SPENT))
+	if (likely(!(c->notes & NOTE_SPENT)))
 		return;
 	if (c->spent.asleep)
 		explain_commit(connection_to_arg(c));

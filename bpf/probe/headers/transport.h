@@ -14,7 +14,7 @@
 /* socket_received handles all > 0 received bytes. The call's first buffer had extent bytes at address at. */
 static __always_inline void socket_received(struct connection *c, __u64 at, __u64 extent, __u64 all)
 {
-	__u64 n = extent < all ? extent : all;
+	__u64 n = unlikely(extent < all) ? extent : all;
 	__u32 length = 0;
 	int wanted, parses = 1;
 
@@ -41,7 +41,7 @@ static __always_inline void socket_received(struct connection *c, __u64 at, __u6
 			all = length;
 		}
 	}
-	if (c->phase != PHASE_IDLE)
+	if (unlikely(c->phase != PHASE_IDLE))
 		finish_previous(c, all);
 	wanted = record_receive(c, all);
 	if (unlikely(c->state != STATE_PLAINTEXT)) {
@@ -65,7 +65,7 @@ static __always_inline void socket_received(struct connection *c, __u64 at, __u6
 /* socket_sent handles a send that has returned result. Its first buffer had extent bytes at address at. */
 static __always_inline void socket_sent(struct connection *c, __u64 at, __u64 extent, int result)
 {
-	__u64 n = result > 0 ? (__u32)result : 0;
+	__u64 n = likely(result > 0) ? (__u32)result : 0;
 
 	note_opening(c, at, n, 1);
 	if (!unlikely(c->reader == READER_IN_PLACE)) {

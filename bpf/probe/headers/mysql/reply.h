@@ -192,7 +192,7 @@ static __always_inline int mysql_reply(struct connection *c, __u64 key, __u64 at
 {
 	__u8 head[16] = {};
 
-	if (c->mysql.flags & MYSQL_OB20) {
+	if (unlikely(c->mysql.flags & MYSQL_OB20)) {
 		__u64 end = at + n;
 
 		at += ob20_first(at, n);
@@ -202,7 +202,7 @@ static __always_inline int mysql_reply(struct connection *c, __u64 key, __u64 at
 			return 0;
 		n = end - at;
 	}
-	if ((c->flags & CONN_COMPRESSED) && c->operation != QUERY_AUTH) {
+	if (unlikely(c->flags & CONN_COMPRESSED) && c->operation != QUERY_AUTH) {
 		c->flags &= ~REQ_OPEN;
 		return 0;
 	}
@@ -210,7 +210,7 @@ static __always_inline int mysql_reply(struct connection *c, __u64 key, __u64 at
 	if (c->first == c->sent && (c->mysql.flags & (MYSQL_SURPLUS | MYSQL_OB20)) == MYSQL_SURPLUS)
 		count_unparsed(c);
 #endif
-	if (!first && mysql_is_extra(c, at, n)) {
+	if (unlikely(!first) && mysql_is_extra(c, at, n)) {
 		mysql_count_extra(c);
 		/* Its error is not that of this request, but it may end the transaction. */
 		if (whole && n >= 11)
@@ -221,31 +221,31 @@ static __always_inline int mysql_reply(struct connection *c, __u64 key, __u64 at
 		return whole && !c->error ? mysql_last(c, at, n) : 0;
 	if (n < 5 || !query_read_max(head, 16, n, at))
 		return 0;
-	if (c->operation == QUERY_AUTH && first && mysql_answers_command(c, head)) {
+	if (unlikely(c->operation == QUERY_AUTH) && first && mysql_answers_command(c, head)) {
 		c->operation = QUERY_OTHER;
 		c->flags = (c->flags | REQ_UNREAD) & ~CONN_TLS_REQUESTED;
 		count_unparsed(c);
 	}
-	if (c->operation == QUERY_AUTH) {
+	if (unlikely(c->operation == QUERY_AUTH)) {
 		mysql_login_result(c, head);
 		return c->error ? SENT_ALL : 0; /* rejected; the server closes */
 	}
-	if (mysql_is_progress(head)) {
+	if (unlikely(mysql_is_progress(head))) {
 		c->phase = PHASE_REQUEST;
 		return 0;
 	}
 	c->flags &= ~REQ_OPEN;
 	mysql_count_result(c);
 	c->mysql.flags &= ~MYSQL_MORE_RESULTS;
-	if (head[4] == 0xfb) { /* LOAD DATA LOCAL: the client sends the file */
+	if (unlikely(head[4] == 0xfb)) { /* LOAD DATA LOCAL: the client sends the file */
 		c->flags |= REQ_OPEN;
 		return 0;
 	}
-	if (head[4] == 0xff) {
+	if (unlikely(head[4] == 0xff)) {
 		mysql_set_error(c, head + 4);
 		return 0;
 	}
-	if (c->flags & REQ_STARTS_STREAM) {
+	if (unlikely(c->flags & REQ_STARTS_STREAM)) {
 		start_stream(c);
 		return 0;
 	}

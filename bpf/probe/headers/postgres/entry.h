@@ -28,14 +28,14 @@ static __always_inline int pg_read_request(struct connection *c, __u64 at, __u64
 		at += took;
 		n -= took;
 	}
-	if (!wanted)
+	if (unlikely(!wanted))
 		return 0;
 	if (unlikely(c->pg.flags & PG_CUT_BIND))
 		pg_resume_bind(connection_to_arg(c), at, at + n);
 	took = pg_seek_message(NULL, c, c->key, &at, &n) ? pg_read_message(connection_to_arg(c), at, n) : 0;
 	if (took && took < n)
 		pg_read_messages(connection_to_arg(c), at + took, n - took);
-	if (c->answered != c->queued && !(c->pg.flags & PG_PIPELINED))
+	if (unlikely(c->answered != c->queued) && !(c->pg.flags & PG_PIPELINED))
 		pg_start_pipeline(connection_to_arg(c));
 	return 0;
 }
@@ -44,13 +44,13 @@ static __always_inline int pg_read_request(struct connection *c, __u64 at, __u64
 static __always_inline int pg_read_reply(struct connection *c, __u64 key __maybe_unused, __u64 at,
 					 __u64 extent, __u64 n, int first __maybe_unused, int starts)
 {
-	if (extent > n)
+	if (unlikely(extent > n))
 		extent = n;
 	if (unlikely((c->pg.flags & (PG_LOST | PG_LOSS_COUNTED)) == PG_LOST)) {
 		c->pg.flags |= PG_LOSS_COUNTED;
 		count_unparsed(c);
 	}
-	if (starts)
+	if (likely(starts))
 		pg_reply_start(c, at, extent);
 	if (is_ignored(c))
 		return 0;
@@ -100,7 +100,7 @@ static __always_inline int pg_handle(struct connection *c, enum protocol_event e
 		pg_name_text(c, value);
 		return 0;
 	case ON_COUNTED:
-		if (c->answered != c->queued)
+		if (unlikely(c->answered != c->queued))
 			pg_next_request(c);
 		return 0;
 	case ON_SKIPPED:

@@ -83,7 +83,7 @@ static __always_inline __u32 pg_weight(struct connection *c, __u32 audit, __u8 o
 static __always_inline int pg_hides_audited(struct connection *c, __u8 operation, __u64 text)
 {
 	__u8 now = c->operation | (c->flags & REQ_MAY_WRITE ? QUERY_MAY_WRITE : 0);
-	struct server_rules *r = c->pg.flags & PG_EXECUTED ? rules_of(c->slot) : NULL;
+	struct server_rules *r = unlikely(c->pg.flags & PG_EXECUTED) ? rules_of(c->slot) : NULL;
 
 	return r && r->audit &&
 	       pg_weight(c, r->audit, operation, text) < pg_weight(c, r->audit, now, c->text);
@@ -97,7 +97,7 @@ static __always_inline void pg_candidate(struct connection *c, __u8 operation, _
 		c->notes |= NOTE_BATCH;
 #endif
 	/* Drivers put BEGIN before the first statement of a transaction. */
-	if ((operation == QUERY_TXN && (c->pg.flags & PG_CANDIDATE)) || pg_hides_audited(c, operation, text))
+	if ((unlikely(operation == QUERY_TXN) && (c->pg.flags & PG_CANDIDATE)) || pg_hides_audited(c, operation, text))
 		return;
 	set_operation(c, operation);
 	set_text(c, text);
@@ -296,9 +296,9 @@ static __always_inline void pg_close(struct connection *c, __u64 key, __u64 at, 
  */
 static __always_inline __u64 pg_closed_name(const __u8 *head, __u64 at, __u8 operation)
 {
-	if (head[0] == 'Q' && operation == QUERY_PREPARE && (head[5] | 0x20) == 'd')
+	if (unlikely(operation == QUERY_PREPARE) && head[0] == 'Q' && (head[5] | 0x20) == 'd')
 		return at + 5 + sizeof("deallocate");
-	return head[0] == 'C' && head[5] == 'S' ? at + 6 : 0;
+	return unlikely(head[0] == 'C') && head[5] == 'S' ? at + 6 : 0;
 }
 
 #ifdef QUERY_LEGACY
@@ -317,7 +317,7 @@ static __always_inline void pg_cursor(const struct connection *c, struct prepare
 	if (!value->text || (value->operation != QUERY_FETCH && value->operation != QUERY_SELECT))
 		return;
 	s = text_scratch();
-	if (!s || s->hash != value->text || !shape_of(s)->cursor)
+	if (!s || s->hash != value->text || likely(!shape_of(s)->cursor))
 		return;
 	cursor.statement = shape_of(s)->cursor;
 	if (value->operation != QUERY_FETCH) {

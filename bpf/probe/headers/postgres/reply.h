@@ -62,7 +62,7 @@ static __always_inline __u64 pg_reply_message(struct connection *c, __u8 *head, 
 	case 'T':
 		c->pg.flags |= PG_ROWS;
 		/* An error that does not end in this send is found only from its beginning. */
-		if (whole_buffer)
+		if (unlikely(whole_buffer))
 			break;
 		return end;
 	case 'D':
@@ -115,9 +115,9 @@ static __always_inline void pg_reply_start(struct connection *c, __u64 at, __u64
 /* pg_two_phase recognizes the last 16 bytes of PREPARE TRANSACTION, COMMIT PREPARED and ROLLBACK PREPARED. */
 static __always_inline __u32 pg_two_phase(__u64 start, __u64 end)
 {
-	if (end == EIGHT('S', 'A', 'C', 'T', 'I', 'O', 'N', 0))
+	if (unlikely(end == EIGHT('S', 'A', 'C', 'T', 'I', 'O', 'N', 0)))
 		return start == EIGHT('A', 'R', 'E', ' ', 'T', 'R', 'A', 'N') ? REQ_TWO_PHASE : 0;
-	if (end != EIGHT('R', 'E', 'P', 'A', 'R', 'E', 'D', 0))
+	if (likely(end != EIGHT('R', 'E', 'P', 'A', 'R', 'E', 'D', 0)))
 		return 0;
 	if (start == EIGHT('C', 'O', 'M', 'M', 'I', 'T', ' ', 'P'))
 		return REQ_TWO_PHASE | REQ_COMMIT;
@@ -136,9 +136,9 @@ static __always_inline void pg_tag(struct connection *c, const __u64 *last)
 
 	if (end >> 56)
 		return;
-	if (end == EIGHT('O', 'L', 'L', 'B', 'A', 'C', 'K', 0))
+	if (unlikely(end == EIGHT('O', 'L', 'L', 'B', 'A', 'C', 'K', 0)))
 		c->flags |= REQ_ROLLBACK;
-	if (end >> 8 == EIGHT('C', 'O', 'M', 'M', 'I', 'T', 0, 0))
+	if (unlikely(end >> 8 == EIGHT('C', 'O', 'M', 'M', 'I', 'T', 0, 0)))
 		c->flags |= REQ_COMMIT;
 	c->flags |= pg_two_phase(last[0] >> 16 | last[1] << 48, end);
 	/* The reply to SET ends with a ParameterStatus, which can have any value. */
@@ -155,8 +155,8 @@ static __always_inline int pg_last(const struct connection *c, __u64 *last, __u6
 {
 	__u64 new[3] = {};
 
-	if (n >= 24)
-		return query_read(last, 24, at + n - 24);
+	if (likely(n >= 24))
+		return likely(query_read(last, 24, at + n - 24));
 	if (!query_read_max(new, 24, n, at))
 		return 0;
 	if (c->first != c->sent) {
@@ -197,7 +197,7 @@ static __always_inline int pg_last(const struct connection *c, __u64 *last, __u6
 /* pg_suspended adds the row limit to the rows if word starts with a PortalSuspended. */
 static __always_inline void pg_suspended(struct connection *c, __u64 word)
 {
-	if ((word & 0xffffffffffULL) != ('s' | 4ULL << 32))
+	if (likely((word & 0xffffffffffULL) != ('s' | 4ULL << 32)))
 		return;
 	c->rows += c->pg.row_limit;
 	c->pg.row_limit = 0;
@@ -311,7 +311,7 @@ __noinline int pg_read_results(connection_arg of, __u64 at, __u64 n)
 /* pg_batch parses a reply that may belong to a batch: it has no rows, and is longer than one result. */
 static __always_inline void pg_batch(struct connection *c, __u64 at, __u64 n)
 {
-	if (!(c->pg.flags & PG_ROWS) && c->operation != QUERY_AUTH && (n > 40 || c->first != c->sent))
+	if (unlikely(!(c->pg.flags & PG_ROWS)) && c->operation != QUERY_AUTH && (n > 40 || c->first != c->sent))
 		pg_read_results(connection_to_arg(c), at, n);
 }
 #endif
@@ -353,7 +353,7 @@ static __always_inline int pg_reply_end(struct connection *c, __u64 at, __u64 n)
 	__u64 last[3] = {};
 	int maybe_error = 0;
 
-	if (c->operation == QUERY_AUTH && c->error)
+	if (unlikely(c->operation == QUERY_AUTH) && c->error)
 		return SENT_ALL; /* rejected; the server closes */
 	pg_batch(c, at, n);
 	if (!pg_last(c, last, at, n))
@@ -363,7 +363,7 @@ static __always_inline int pg_reply_end(struct connection *c, __u64 at, __u64 n)
 		last[1] = last[1] << 8 | last[0] >> 56;
 		last[0] <<= 8;
 		n--;
-	} else if ((last[2] >> 16 & 0xffffffffffULL) != PG_READY) {
+	} else if (unlikely((last[2] >> 16 & 0xffffffffffULL) != PG_READY)) {
 		c->pg.last[0] = last[0];
 		c->pg.last[1] = last[1];
 		c->pg.last[2] = last[2];
@@ -373,7 +373,7 @@ static __always_inline int pg_reply_end(struct connection *c, __u64 at, __u64 n)
 		return !c->error && !(last[2] >> 48) && !full_buffer(n) ? SENT_MAYBE_ERROR : 0;
 	}
 	c->pg.last[2] = last[2]; /* no tag: see pg_resume */
-	if (!c->error && !(last[2] & 0xffff)) {
+	if (!c->error && unlikely(!(last[2] & 0xffff))) {
 		if (n > 6)
 			maybe_error = SENT_MAYBE_ERROR;
 		else if ((c->pg.flags & PG_ROWS) && (c->pg.flags & (PG_DIRECT | PG_EXECUTED)))
@@ -395,9 +395,9 @@ static __always_inline int pg_reply_end(struct connection *c, __u64 at, __u64 n)
 	pg_tag(c, last);
 	pg_suspended(c, last[1] >> 40 | last[2] << 24);
 	/* A COMMIT or PREPARE TRANSACTION that fails has no tag. */
-	if (c->error && (c->operation == QUERY_TXN || c->operation == QUERY_PREPARE))
+	if (unlikely(c->error) && (c->operation == QUERY_TXN || c->operation == QUERY_PREPARE))
 		c->flags |= REQ_ROLLBACK;
-	if (c->operation == QUERY_AUTH)
+	if (unlikely(c->operation == QUERY_AUTH))
 		return SENT_ALL | maybe_error;
 	c->flags &= ~REQ_OPEN;
 	if (!(c->pg.flags & PG_PIPELINED))

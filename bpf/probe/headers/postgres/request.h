@@ -43,12 +43,12 @@ static __always_inline int pg_is_whole_request(const __u8 *head, __u64 at, __u64
  */
 static __always_inline int pg_starts_request(struct connection *c, const __u8 *head, __u64 at, __u64 n)
 {
-	if ((c->flags & CONN_UNSYNCED) && pg_is_whole_request(head, at, n)) {
+	if (unlikely(c->flags & CONN_UNSYNCED) && pg_is_whole_request(head, at, n)) {
 		c->flags &= ~CONN_UNSYNCED;
 		if (head[0] == 'S') /* it ends a request of unknown messages */
 			c->pg.flags |= PG_DIRECT;
 	}
-	if ((c->flags & CONN_UNSYNCED) && (c->sent || head[0] == 'p'))
+	if (unlikely(c->flags & CONN_UNSYNCED) && (c->sent || head[0] == 'p'))
 		return 0;
 	return head[1] < 0x40; /* no message has a gigabyte */
 }
@@ -76,14 +76,14 @@ static __always_inline void pg_start(void *ctx, struct connection *c, __u64 key,
 	const __u8 *head = (__u8 *)&word;
 	__u32 code;
 
-	if (!query_read_max(&word, 8, n, at)) {
+	if (unlikely(!query_read_max(&word, 8, n, at))) {
 		count_loss(c->slot, LOSS_UNREADABLE);
 		return;
 	}
-	if (c->phase != PHASE_IDLE && head[0])
+	if (unlikely(c->phase != PHASE_IDLE) && head[0])
 		return; /* part of the handshake */
 	/* Without a request after it, there is at most a Terminate. */
-	if (pg_is_annotation(head[0]) && n <= 1 + (__u64)big_endian(head + 1) + 5)
+	if (unlikely(pg_is_annotation(head[0])) && n <= 1 + (__u64)big_endian(head + 1) + 5)
 		return;
 	switch (head[0]) {
 	case 'K':
@@ -105,7 +105,7 @@ static __always_inline void pg_start(void *ctx, struct connection *c, __u64 key,
 		}
 		return;
 	case 'd':
-		if (pg_is_feedback(word >> 8))
+		if (unlikely(pg_is_feedback(word >> 8)))
 			note_acknowledgement(c);
 		return;
 	case 'p':
@@ -191,7 +191,7 @@ static __always_inline int pg_header(struct connection *c, __u64 *words, __u64 a
 	c->pg.head = 0;
 	if (!words[0] && !query_read_max(words, 24, left - partial, at + partial))
 		return 0;
-	if (partial) {
+	if (unlikely(partial)) {
 		__builtin_memcpy(&before, c->pg.header, 4);
 		words[0] = words[0] << (8 * partial) | before;
 		words[1] = 0;
@@ -290,7 +290,7 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 	}
 	type = head[0];
 	/* COPY data that the client sends without waiting belongs to the COPY. */
-	if ((c->pg.flags & PG_SYNCED) && type != 'd' && type != 'c' && type != 'f') {
+	if (unlikely(c->pg.flags & PG_SYNCED) && type != 'd' && type != 'c' && type != 'f') {
 #ifdef QUERY_LEGACY
 		c->pg.flags |= PG_PIPELINED;
 #else
@@ -301,13 +301,13 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 	ends = pg_is_execute_sync(words, left);
 	if (ends) {
 		type = 'E';
-	} else if (left < 5) {
+	} else if (unlikely(left < 5)) {
 		c->pg.header_size = left;
 		__builtin_memcpy(c->pg.header, head, 4);
 		return 0;
 	} else {
 		size = 1 + (__u64)big_endian(head + 1);
-		if (size < 5 || head[1] >= 0x40) {
+		if (unlikely(size < 5 || head[1] >= 0x40)) {
 			c->pg.flags |= PG_LOST;
 			return 0;
 		}
@@ -345,7 +345,7 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 	}
 #ifndef QUERY_LEGACY
 	/* A Query alone needs no members, and its text may still be missing. */
-	if (type == 'E' || type == 'U' || (type == 'Q' && c->members))
+	if (type == 'E' || type == 'U' || (type == 'Q' && unlikely(c->members)))
 		add_member(c, value.text, value.operation, value.operation == QUERY_TXN);
 	if (unlikely(value.operation == QUERY_SET || value.operation == QUERY_PREPARE))
 		c->flags |= REQ_SETS;
@@ -359,7 +359,7 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 	if (type == 'Q' || type == 'E' || type == 'F')
 		c->statements++;
 	pg_track_progress(c, ends ? 'S' : type);
-	if (size > left) {
+	if (unlikely(size > left)) {
 		c->pg.remaining = size - left;
 		return left;
 	}
@@ -376,9 +376,9 @@ static __always_inline __u64 pg_message(void *ctx, struct connection *c, __u64 k
 static __always_inline int pg_seek_message(void *ctx, struct connection *c, __u64 key, __u64 *at,
 					   __u64 *left)
 {
-	__u64 skip = c->pg.remaining < *left ? c->pg.remaining : *left;
+	__u64 skip = likely(c->pg.remaining < *left) ? c->pg.remaining : *left;
 
-	if (c->phase == PHASE_IDLE || (c->flags & CONN_TLS_REQUESTED))
+	if (likely(c->phase == PHASE_IDLE) || (c->flags & CONN_TLS_REQUESTED))
 		pg_start(ctx, c, key, *at, *left);
 	if (c->phase == PHASE_IDLE || (c->pg.flags & PG_LOST) || (c->flags & REQ_OPEN))
 		return 0;

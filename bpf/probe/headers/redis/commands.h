@@ -144,7 +144,7 @@ static __always_inline int redis_is_ack(__u64 word, __u64 name, __u64 end)
 	__u64 option = name + sizeof("REPLCONF\r\n$3\r\n") - 1;
 
 	/* Any other option is rare, so that a cut one is taken for it. */
-	return word == EIGHT('r', 'e', 'p', 'l', 'c', 'o', 'n', 'f') &&
+	return unlikely(word == EIGHT('r', 'e', 'p', 'l', 'c', 'o', 'n', 'f')) &&
 	       (option + sizeof("ACK") > end || (__u32)text_word(option, end) == W4('A', 'C', 'K', '\r'));
 }
 
@@ -165,7 +165,7 @@ static __always_inline int redis_disables_replies(__u64 word, __u64 name, __u64 
 
 	/* In an array, a length such as $5 and two line ends separate the words. */
 	name += array ? 12 : 7;
-	if ((__u32)word != W4('c', 'l', 'i', 'e') || name >= end ||
+	if (likely((__u32)word != W4('c', 'l', 'i', 'e')) || name >= end ||
 	    !query_read_max(words, sizeof(words), end - name, name))
 		return 0;
 	word = (array ? words[1] >> 24 : words[0] >> 48) | EACH_BYTE(0x20);

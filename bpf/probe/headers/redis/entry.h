@@ -20,7 +20,7 @@
 
 static __always_inline int redis_read_request(struct connection *c, __u64 at, __u64 n, int wanted)
 {
-	if (wanted)
+	if (likely(wanted))
 		redis_read_first(connection_to_arg(c), at, n);
 	redis_read_pipeline(c, at, n, wanted);
 	return 0;
@@ -44,10 +44,10 @@ static __always_inline int redis_handle(struct connection *c, enum protocol_even
 	case ON_REQUEST_START:
 #ifndef QUERY_LEGACY
 		/* The rest of a command belongs to this request, but its call was already counted. */
-		if (c->redis.arguments || c->redis.remaining)
+		if (unlikely(c->redis.arguments || c->redis.remaining))
 			c->members = MEMBER_TIMED;
 #endif
-		c->redis.flags = redis_filled_buffer(c) ? REDIS_CONTINUED : 0;
+		c->redis.flags = unlikely(redis_filled_buffer(c)) ? REDIS_CONTINUED : 0;
 		return c->redis.flags;
 	case ON_UNTIMED_REPLY:
 		c->redis.flags &= ~REDIS_BLOCKING;
@@ -76,7 +76,7 @@ static __always_inline int redis_read_unsolicited(struct connection *c, __u64 at
 #define redis_resembles_tls(at, n) 0
 
 #define redis_count_rows(c, at, extent, n) \
-	(redis_pipelined(c) && redis_read_errors(connection_to_arg(c), at, extent, n))
+	(unlikely(redis_pipelined(c)) && redis_read_errors(connection_to_arg(c), at, extent, n))
 
 /* The end of a line, and a minus. */
 #define redis_error_pattern ERROR_PATTERN(1, '\n', 2, '-', 2, '-')

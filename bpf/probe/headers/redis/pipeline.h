@@ -147,8 +147,8 @@ static __always_inline void redis_read_pipeline(struct connection *c, __u64 at, 
 	if (is_ignored(c))
 		return;
 	/* redis_start has searched all of a short request. Drivers send a long value after its header. */
-	if (starts && !(c->redis.flags & REDIS_CONTINUED) && !c->members && c->statements <= 1 &&
-	    n <= REDIS_FIRST * REDIS_PIECE && (c->operation == QUERY_READ || redis_ends(at, n)))
+	if (likely(starts && !(c->redis.flags & REDIS_CONTINUED) && !c->members && c->statements <= 1 &&
+		   n <= REDIS_FIRST * REDIS_PIECE && (likely(c->operation == QUERY_READ) || redis_ends(at, n))))
 		return;
 	if (starts)
 		c->redis.commands = 0;

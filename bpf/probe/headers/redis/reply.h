@@ -64,7 +64,7 @@ static __always_inline int redis_reply_start(struct connection *c, __u64 at, __u
 	c->redis.reply_size = 0;
 	if (!query_read_max(head, 16, n, at))
 		return 1;
-	if ((c->flags & REQ_STARTS_STREAM) && head[0] != '-') {
+	if (unlikely(c->flags & REQ_STARTS_STREAM) && head[0] != '-') {
 		if (head[0] != ':' && head[1] != 'O') {
 			start_stream(c);
 			return 0;
@@ -73,9 +73,9 @@ static __always_inline int redis_reply_start(struct connection *c, __u64 at, __u
 	}
 	if (n < 2)
 		return 0;
-	if (c->operation == QUERY_AUTH && (head[1] == 'Q' || head[0] == '>'))
+	if (unlikely(c->operation == QUERY_AUTH) && (head[1] == 'Q' || head[0] == '>'))
 		c->flags |= REQ_LOGIN_UNKNOWN;
-	if (head[0] != '-' && head[0] != '!') {
+	if (likely(head[0] != '-' && head[0] != '!')) {
 		/* "=" is a RESP3 verbatim string, as in the reply to INFO. */
 		if (alone && (head[0] == '$' || head[0] == '='))
 			c->redis.reply_size = redis_bulk(head);
@@ -149,14 +149,14 @@ static __always_inline int redis_reply(struct connection *c, __u64 at, __u64 ext
 	if (is_ignored(c))
 		return 0;
 	/* An error may follow the first reply. After a login, it would be mistaken for a rejection. */
-	maybe_error = redis_pipelined(c) && !c->error && c->operation != QUERY_AUTH ? SENT_MAYBE_ERROR : 0;
+	maybe_error = unlikely(redis_pipelined(c)) && !c->error && c->operation != QUERY_AUTH ? SENT_MAYBE_ERROR : 0;
 #ifdef QUERY_LEGACY
 	/* trailing_error.h finds one error in the last 256 bytes. */
 	if (redis_pipelined(c) && (c->error || n > 256 || extent < n))
 		redis_lose_replies(c);
 #endif
 	/* What a subscriber gets next is not a reply. */
-	if (all || (c->flags & CONN_STREAM) || (c->redis.reply_size && c->out >= c->redis.reply_size))
+	if (likely(all || (c->flags & CONN_STREAM) || (c->redis.reply_size && c->out >= c->redis.reply_size)))
 		return SENT_ALL | maybe_error;
 	/*
 	 * Redis does not retry a partial send immediately, so it gets no EAGAIN. It offers a value
@@ -181,7 +181,7 @@ static __always_inline int redis_is_push(const struct connection *c, __u64 at, _
 {
 	__u8 head[4] = {};
 
-	return c->phase == PHASE_REPLY && !redis_reply_pending(c) && c->operation != QUERY_TLS &&
+	return unlikely(c->phase == PHASE_REPLY) && !redis_reply_pending(c) && c->operation != QUERY_TLS &&
 	       query_read_max(head, 4, n, at) && head[0] == '>' && is_digit(head[1]) &&
 	       head[2] == '\r' && head[3] == '\n';
 }

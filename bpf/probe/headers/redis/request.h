@@ -12,9 +12,9 @@
 static __always_inline __u64 redis_name(const __u8 *head, __u64 at)
 {
 	/* *N\r\n$L\r\nNAME, N with up to three digits, L with up to two. */
-	if (is_digit(head[3]))
+	if (unlikely(is_digit(head[3])))
 		return at + 10 + is_digit(head[8]);
-	if (is_digit(head[2]))
+	if (unlikely(is_digit(head[2])))
 		return at + 9 + is_digit(head[7]);
 	return at + 8 + is_digit(head[6]);
 }
@@ -240,13 +240,13 @@ __noinline __u64 redis_argument(__u64 at, __u64 end)
  */
 static __always_inline __u64 redis_shape(__u32 operation, __u64 word, __u64 length, __u64 name, __u64 end)
 {
-	if (operation == QUERY_OTHER && name < end && !redis_is_container(word))
+	if (unlikely(operation == QUERY_OTHER) && name < end && !redis_is_container(word))
 		operation = QUERY_READ;
-	if ((operation != QUERY_READ && operation != QUERY_WRITE && operation != QUERY_CALL &&
-	     operation != QUERY_TXN) || (__u32)word == W4('x', 'i', 'n', 'f'))
+	if (unlikely((operation != QUERY_READ && operation != QUERY_WRITE && operation != QUERY_CALL &&
+		      operation != QUERY_TXN) || (__u32)word == W4('x', 'i', 'n', 'f')))
 		return end < name + TEXT_PIECE ? end : name + TEXT_PIECE; /* name may be past end */
 	name += (__u8)(length >> 8) - '0' + 2;
-	if (is_digit(length))
+	if (unlikely(is_digit(length)))
 		name += 10 * ((__u8)length - '0');
 #ifndef QUERY_LEGACY
 	if (unlikely(operation == QUERY_CALL) && name < end) {
@@ -318,13 +318,13 @@ static __always_inline int redis_is_single(const __u8 *head, __u64 n)
 /* redis_head_length is redis_name_length, from head if possible: see redis_name_word. */
 static __always_inline __u64 redis_head_length(const __u8 *head, __u64 at, __u64 name, __u64 end)
 {
-	return name == at + 8 ? *(const __u32 *)(head + 4) : redis_name_length(name, end);
+	return likely(name == at + 8) ? *(const __u32 *)(head + 4) : redis_name_length(name, end);
 }
 
 /* redis_name_word returns the start of a command's name. Most are in head, which was read at address at. */
 static __always_inline __u64 redis_name_word(const __u8 *head, __u64 at, __u64 name, __u64 end)
 {
-	return name == at + 8 ? *(const __u64 *)(head + 8) : text_word(name, end);
+	return likely(name == at + 8) ? *(const __u64 *)(head + 8) : text_word(name, end);
 }
 #endif
 
@@ -385,7 +385,7 @@ static __always_inline void redis_start(void *ctx, struct connection *c, __u64 k
 		query_read_max(head, sizeof(head), n, at);
 	}
 	name = at;
-	if (head[0] == '*') {
+	if (likely(head[0] == '*')) {
 		name = redis_name(head, at);
 		c->redis.flags &= ~REDIS_CONTINUED;
 		c->text = 0;
@@ -400,7 +400,7 @@ static __always_inline void redis_start(void *ctx, struct connection *c, __u64 k
 	if (unlikely(!(word >> 56)) && !(bytes_equal(word, '\n') | bytes_equal(word, '\r')) && head[0] == '*')
 		word = 0;
 	/* The cluster bus carries no statements. */
-	if ((__u32)word == W4('R', 'C', 'm', 'b')) {
+	if (unlikely((__u32)word == W4('R', 'C', 'm', 'b'))) {
 		c->flags |= REQ_STARTS_STREAM;
 		c->phase = PHASE_REQUEST;
 		return;
@@ -414,28 +414,28 @@ static __always_inline void redis_start(void *ctx, struct connection *c, __u64 k
 	if (!(c->redis.flags & REDIS_CONTINUED))
 		c->operation = redis_operation(word);
 	c->phase = PHASE_REQUEST;
-	if (redis_is_blocking(word)) {
+	if (unlikely(redis_is_blocking(word))) {
 		c->phase = PHASE_IDLE; /* so it is not timed */
 		c->redis.flags |= REDIS_BLOCKING;
 	}
-	if (redis_stream(word) || redis_is_ack(word, name, at + n)) {
+	if (unlikely(redis_stream(word)) || redis_is_ack(word, name, at + n)) {
 		c->flags |= CONN_STREAM;
 		c->phase = PHASE_IDLE;
 	}
 	if (unlikely(c->phase == PHASE_IDLE))
 		note_statement(c);
-	if (redis_is_sync(word))
+	if (unlikely(redis_is_sync(word)))
 		c->flags |= REQ_STARTS_STREAM;
-	c->statements = redis_is_single(head, n) && !c->members ? 1 : redis_commands(at, n);
+	c->statements = likely(redis_is_single(head, n) && !c->members) ? 1 : redis_commands(at, n);
 	/* The result of a login after another command is not parsed. */
-	if (REDIS_SCANS_LOGINS && c->statements >> REDIS_LOGINS) {
+	if (REDIS_SCANS_LOGINS && unlikely(c->statements >> REDIS_LOGINS)) {
 		c->statements &= (1 << REDIS_LOGINS) - 1;
 		emit_session(ctx, c, key, SESSION_UNCLEAR, c->started);
 		if (c->operation != QUERY_AUTH)
 			set_text(c, 0);
 		return;
 	}
-	if (c->redis.flags & REDIS_CONTINUED)
+	if (unlikely(c->redis.flags & REDIS_CONTINUED))
 		redis_continue(c);
 	if (c->phase == PHASE_IDLE || (c->redis.flags & REDIS_CONTINUED))
 		return;
@@ -456,15 +456,15 @@ static __always_inline void redis_start(void *ctx, struct connection *c, __u64 k
 		return;
 	}
 	/* Unknown inline input may be the rest of a command, such as a login after a long pipeline. */
-	if (c->operation == QUERY_OTHER && head[0] != '*') {
+	if (unlikely(c->operation == QUERY_OTHER) && head[0] != '*') {
 		set_text(c, 0);
 		return;
 	}
-	if (head[0] == '*')
+	if (likely(head[0] == '*'))
 		end = redis_shape(c->operation, word, redis_head_length(head, at, name, end), name, end);
 	else if (n > TEXT_PIECE)
 		end = at + TEXT_PIECE;
-	if (redis_known(c, head, end - at))
+	if (likely(redis_known(c, head, end - at)))
 		return;
 #ifdef QUERY_LEGACY
 	defer_text(c, at, end, end - at, 0);

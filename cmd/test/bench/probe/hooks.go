@@ -9,8 +9,8 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
 
-// floorRatioGoal guards against regressions. The hooks take about twice as much CPU as the floor.
-const floorRatioGoal = 3
+// floorRatioGoals has the most CPU that the hooks may take relative to the floor, by the name of the load.
+var floorRatioGoals = map[string]float64{"PostgreSQL": 1.8, "Redis": 1.4}
 
 // hookLoad is a server at full speed.
 type hookLoad struct {
@@ -52,7 +52,7 @@ func (b *bench) hooks(ctx context.Context) error {
 		for _, share := range ours[l.name] {
 			ratios = append(ratios, share/p.shares(1)[0])
 		}
-		b.figures.MedianAtMost(l.name+": CPU in the hooks, relative to the floor", ratios, "x", floorRatioGoal)
+		b.figures.MedianAtMost(l.name+": CPU in the hooks, relative to the floor", ratios, "x", floorRatioGoals[l.name])
 	}
 	return nil
 }
