@@ -33,18 +33,25 @@ func (s *Server) Diagnose(ctx context.Context, r *agentpb.DiagnoseRequest) (*age
 		return nil, err
 	}
 
+	diagnose := func(ctx context.Context) (*agentpb.DiagnoseReply, error) {
+		reply, err := s.agent.diagnose(ctx, snap, r)
+		if err != nil {
+			return nil, statusOf(err)
+		}
+		return reply, nil
+	}
+	if !usesKubectl(ctx) {
+		return diagnose(ctx)
+	}
+
 	request, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
 	if err != nil {
 		return nil, statusOf(reject.Invalid(err))
 	}
 
-	// A team that looks at one incident sends equal requests, which share the work. Reading the history has its own timeout.
-	key := fmt.Sprintf("%t %t %s", onLocalSocket(ctx), usesKubectl(ctx), request)
-	reply, err, _ := s.diagnoses.Do(key, func() (any, error) { return s.agent.diagnose(context.WithoutCancel(ctx), snap, r) })
-	if err != nil {
-		return nil, statusOf(err)
-	}
-	return reply.(*agentpb.DiagnoseReply), nil
+	// Other users may wait for the reply. Reading the history has its own timeout.
+	key := diagnosisKey{snapshot: snap.Time.UnixNano(), request: string(request)}
+	return s.diagnoses.do(key, func() (*agentpb.DiagnoseReply, error) { return diagnose(context.WithoutCancel(ctx)) })
 }
 
 func (a *Agent) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/singleflight"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -40,11 +39,10 @@ type Server struct {
 	agent *Agent
 	log   *slog.Logger
 
-	witness *reach.Witness
-	slots   *requestSlots
-	passes  *grants.Passes
-	// diagnoses has those in progress.
-	diagnoses singleflight.Group
+	witness   *reach.Witness
+	slots     *requestSlots
+	passes    *grants.Passes
+	diagnoses sharedDiagnoses
 }
 
 // NewServer returns a Server for the given Agent.
