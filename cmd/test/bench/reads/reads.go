@@ -67,7 +67,8 @@ func All() []Read {
 		Bystander(),
 		{Request: "diagnose", Shows: `cache`, Kind: Diagnosis},
 		{Request: "diagnose orders-0 --since 1d -o html", Shows: statement},
-		{Request: "top --once", Shows: statement},
+		// By chance, its last seconds can have no lookup.
+		{Request: "top --once", Shows: `orders-0 +postgresql +[\d.]+`},
 		{Request: "top orders-0 --since 1h", Shows: statement},
 		{Request: "sessions orders-0", Shows: `orders-0|pgbench`},
 		{Request: "incidents", Shows: `(?i)incident|orders`},
