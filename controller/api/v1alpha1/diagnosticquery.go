@@ -171,6 +171,10 @@ type MetricsSelection struct {
 // DiagnosticQueryStatus has either a reply or an error.
 type DiagnosticQueryStatus struct {
 	// reply is encrypted, so that etcd, its backups and audit logs contain no statements, users or clients.
+	// ---
+	// With the format "byte", the API server would match each large reply against a regular expression.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:validation:Type=string
 	// +optional
 	Reply []byte `json:"reply,omitempty"`
 	// error is why there is no reply.

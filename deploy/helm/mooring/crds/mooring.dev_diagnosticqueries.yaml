@@ -386,7 +386,6 @@ spec:
               reply:
                 description: reply is encrypted, so that etcd, its backups and audit
                   logs contain no statements, users or clients.
-                format: byte
                 type: string
             type: object
         required:
