@@ -22,7 +22,7 @@ import (
 // probeStalledSocket starts a probe whose attempts to open the server's socket block until resume is called.
 func probeStalledSocket(t *testing.T, to Target, user string) (p *Prober, resume func()) {
 	proc := fmt.Sprint("/proc/", to.PID)
-	paths, err := ownSockets(proc, to)
+	paths, err := ownSockets("/proc", to)
 	require.NoError(t, err)
 	require.Len(t, paths, 1)
 
