@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 )
 
-// TestPlansDoNoHarm plans with an account that no privilege restrains. PostgreSQL has the scenario no-harm.
+// TestPlansDoNoHarm plans with an account that may write everything. PostgreSQL has the scenario no-harm.
 func TestPlansDoNoHarm(t *testing.T) {
 	tree := debianTree(t)
 	for _, e := range []engine{mariadb, mysql} {
@@ -22,6 +22,9 @@ func TestPlansDoNoHarm(t *testing.T) {
 			t.Parallel()
 			s := newPlanServer(t, e, tree)
 			createSchema(t, e, s.Server)
+			if e == mysql {
+				s.run(t, "REVOKE SUPER ON *.* FROM app") // Mooring does not plan with it
+			}
 			a := startAgent(t, planLogins(t, map[string]string{string(e): "app"}))
 			s.id = a.awaitPlans(t, s.Server)
 			s.checkWritesAreNotRun(t, a)
@@ -60,7 +63,7 @@ INSERT INTO bulk SELECT id, name FROM item; SELECT name FROM item WHERE id = cou
 	assert.Equal(t, "Delete", s.planOf(t, a, "delete from").GetPlans()[0].GetRoot().GetOperator())
 	assert.Equal(t, "Insert", s.planOf(t, a, "insert into bulk select").GetPlans()[0].GetRoot().GetOperator())
 	assert.Contains(t, s.planOf(t, a, "select name from item").GetUnavailable(), "stored function")
-	assert.Contains(t, s.planOf(t, a, "select note from calling").GetUnavailable(), "would write")
+	assert.Contains(t, s.planOf(t, a, "select note from calling").GetUnavailable(), "stored function")
 	advice := s.planOf(t, a, "update").GetAdvice()
 	assert.Equal(t, "0\t10000\t0", s.run(t, start+"SELECT (SELECT count(*) FROM bulk), count(*), sum(balance) FROM "+table))
 
