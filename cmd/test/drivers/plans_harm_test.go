@@ -22,9 +22,7 @@ func TestPlansDoNoHarm(t *testing.T) {
 			t.Parallel()
 			s := newPlanServer(t, e, tree)
 			createSchema(t, e, s.Server)
-			if e == mysql {
-				s.run(t, "REVOKE SUPER ON *.* FROM app") // Mooring does not plan with it
-			}
+			allowPlans(t, e, s.Server)
 			a := startAgent(t, planLogins(t, map[string]string{string(e): "app"}))
 			s.id = a.awaitPlans(t, s.Server)
 			s.checkWritesAreNotRun(t, a)

@@ -35,6 +35,20 @@ func planLogins(t *testing.T, users map[string]string) string {
 	return "--probe-logins=" + path
 }
 
+// allowPlans adds what the account app needs for plans, and removes what Mooring does not plan with.
+func allowPlans(t *testing.T, e engine, s *dbserver.Server) {
+	switch e {
+	case mysql:
+		query(t, s, "REVOKE SUPER ON *.* FROM app")
+	case postgres:
+		script, err := os.ReadFile("../../../deploy/probes/plans/postgresql.sql")
+		require.NoError(t, err)
+
+		query(t, s, "CREATE ROLE mooring")
+		runInTree(t, s.Root, "psql", "-h", s.Address, "-p", fmt.Sprint(s.Port), "-U", "postgres", "shop", "-c", string(script))
+	}
+}
+
 // queryPlan returns the reply and all output of mooringctl query-plan, which fails if there is no current plan.
 func (a *agent) queryPlan(id, digest string) (*agentpb.QueryPlanReply, string) {
 	out, err := a.Ctl(context.Background(), "query-plan", id, digest, "-o", "json")
@@ -65,6 +79,7 @@ func TestDriversWithPlans(t *testing.T) {
 			t.Parallel()
 			server, to := startForDrivers(t, e, tree, false)
 			createSchema(t, e, server)
+			allowPlans(t, e, server)
 			a := startAgent(t, planLogins(t, map[string]string{string(e): "app"}))
 			id := a.awaitPlans(t, server)
 			for _, s := range scenarios {
