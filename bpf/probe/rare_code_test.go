@@ -2,7 +2,6 @@ package probe
 
 import (
 	"math"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -50,14 +49,7 @@ func TestRareCodeThatNoJumpReachesIsRejected(t *testing.T) {
 }
 
 func TestMovingRareCodeChangesNoPath(t *testing.T) {
-	files, err := filepath.Glob("query_*_bpfel.o")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-
-	for _, file := range files {
-		before, err := ebpf.LoadCollectionSpec(file)
-		require.NoError(t, err)
-
+	for file, before := range compiledObjects(t) {
 		after := before.Copy()
 		require.NoError(t, moveRareCode(after))
 

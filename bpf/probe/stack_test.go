@@ -16,14 +16,24 @@ const (
 	frameStep = 32
 )
 
-// No test kernel has both the socket tracepoints and the older rounding, so this repeats the verifier's sum.
-func TestCallChainsFitTheStack(t *testing.T) {
+// compiledObjects returns the probe's objects for all kernels and architectures, by file name.
+func compiledObjects(t *testing.T) map[string]*ebpf.CollectionSpec {
 	files, err := filepath.Glob("query_*_bpfel.o")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
+
+	specs := map[string]*ebpf.CollectionSpec{}
 	for _, file := range files {
-		spec, err := ebpf.LoadCollectionSpec(file)
+		specs[file], err = ebpf.LoadCollectionSpec(file)
 		require.NoError(t, err)
+	}
+
+	return specs
+}
+
+// No test kernel has both the socket tracepoints and the older rounding, so this repeats the verifier's sum.
+func TestCallChainsFitTheStack(t *testing.T) {
+	for file, spec := range compiledObjects(t) {
 		for name, program := range spec.Programs {
 			size, chain := deepestChain(framesOf(program.Instructions), name)
 			require.LessOrEqual(t, size, maxStack, "%s: %v", file, chain)
