@@ -73,7 +73,8 @@ var postgres = &table{parsePostgres, slices.Concat([]rule{
 })}
 
 var mysql = &table{parseMySQL, slices.Concat([]rule{
-	is(state.LogLogin, "Access denied for user"),
+	// MySQL 8.4 picks a plugin at random for an unknown account, including the one that it disables by default.
+	is(state.LogLogin, "Access denied for user", "Plugin 'mysql_native_password' is not loaded"),
 	is(state.LogClient, "Aborted connection", "Got an error reading communication", "Got timeout"),
 	// These quote statements and rows.
 	is(state.LogReplication, "Slave SQL", "Slave I/O", "Replica SQL", "Replica I/O", "Error reading packet from server",

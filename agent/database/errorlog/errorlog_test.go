@@ -57,6 +57,7 @@ func TestClasses(t *testing.T) {
 			`{ "prio" : 3, "msg" : "Access denied for user 'Disk is full'", "label" : "Note" }`:        state.LogLogin,
 			my + "[ERROR] [MY-011906] [InnoDB] Database page corruption on disk or a failed file read": state.LogCorruption,
 			my + "[Note] [MY-010926] [Server] Access denied for user 'No space left on device'@'a'":    state.LogLogin,
+			my + "[Note] [MY-010914] [Server] Plugin 'mysql_native_password' is not loaded":            state.LogLogin,
 			my + "[ERROR] [MY-010584] [Repl] Replica SQL for channel '': Error 'Input/output error'":   state.LogReplication,
 			my + "[Warning] [MY-010068] [Server] CA certificate ca.pem is self signed.":                state.LogOtherWarn,
 			"2027-01-04T22:00:00Z UTC - mysqld got signal 11 ;\n":                                      state.LogCrash,
