@@ -231,8 +231,9 @@ spec:
                       tls:
                         default: Prefer
                         description: |-
-                          tls specifies whether the login uses TLS. Prefer uses it if the server offers it. Prefer and Require accept any
-                          certificate. VerifyCA verifies the server's certificate against ca.crt in the Secret.
+                          tls specifies whether the login uses TLS. Prefer is VerifyCA if the Secret has ca.crt or the policy's probe verifies
+                          certificates. Otherwise it uses TLS if the server offers it, and like Require accepts any certificate.
+                          VerifyCA verifies the server's certificate against ca.crt in the Secret.
                         enum:
                         - Disable
                         - Prefer
@@ -3523,8 +3524,9 @@ spec:
                             tls:
                               default: Prefer
                               description: |-
-                                tls specifies whether the login uses TLS. Prefer uses it if the server offers it. Prefer and Require accept any
-                                certificate. VerifyCA verifies the server's certificate against ca.crt in the Secret.
+                                tls specifies whether the login uses TLS. Prefer is VerifyCA if the Secret has ca.crt or the policy's probe verifies
+                                certificates. Otherwise it uses TLS if the server offers it, and like Require accepts any certificate.
+                                VerifyCA verifies the server's certificate against ca.crt in the Secret.
                               enum:
                               - Disable
                               - Prefer

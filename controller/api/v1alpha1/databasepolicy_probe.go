@@ -23,7 +23,7 @@ type ProbeTLSMode string
 const (
 	// ProbeTLSDisable uses the server's Unix socket, or TCP inside the pod, with TLS only if the server requires it.
 	ProbeTLSDisable ProbeTLSMode = "Disable"
-	// ProbeTLSPrefer uses TLS with any certificate if the server offers it. Only the canary supports it.
+	// ProbeTLSPrefer is VerifyCA if a CA is known, and otherwise uses TLS if the server offers it. Only the canary supports it.
 	ProbeTLSPrefer ProbeTLSMode = "Prefer"
 	// ProbeTLSRequire requires TLS and accepts any certificate. Only the canary supports it.
 	ProbeTLSRequire ProbeTLSMode = "Require"

@@ -16,12 +16,15 @@ import (
 
 func TestInvalidSettingsFailBeforeAnyConnection(t *testing.T) {
 	for message, change := range map[string]func(*drill){
-		`does not support the engine "tikv"`:    func(d *drill) { d.policy.Spec.Engine = "tikv" },
-		"does not allow experiments":            func(d *drill) { d.policy.Spec.Chaos.Allow = false },
-		"sentinelMaster does not apply":         func(d *drill) { d.experiment.Spec.Canary.SentinelMaster = "m" },
-		`Secret "login" does not exist`:         func(d *drill) { d.secret.Name = "other" },
-		`has no key "password"`:                 func(d *drill) { delete(d.secret.Data, "password") },
-		"no certificate in the key ca.crt":      func(d *drill) { d.experiment.Spec.Canary.TLS = v1alpha1.ProbeTLSVerifyCA },
+		`does not support the engine "tikv"`: func(d *drill) { d.policy.Spec.Engine = "tikv" },
+		"does not allow experiments":         func(d *drill) { d.policy.Spec.Chaos.Allow = false },
+		"sentinelMaster does not apply":      func(d *drill) { d.experiment.Spec.Canary.SentinelMaster = "m" },
+		`Secret "login" does not exist`:      func(d *drill) { d.secret.Name = "other" },
+		`has no key "password"`:              func(d *drill) { delete(d.secret.Data, "password") },
+		"no certificate in the key ca.crt":   func(d *drill) { d.experiment.Spec.Canary.TLS = v1alpha1.ProbeTLSVerifyCA },
+		"add the server's CA": func(d *drill) {
+			d.policy.Spec.Probe = &v1alpha1.ActiveProbe{TLS: v1alpha1.ProbeTLSVerifyCA}
+		},
 		"check that the database has a primary": func(d *drill) { d.service.Spec.Selector = nil },
 		"endpoint 127.0.0.99 is not a pod":      func(d *drill) { d.setEndpoints(d.service, "127.0.0.99", 1) },
 		"endpoint 127.0.0.12 is not a pod": func(d *drill) {

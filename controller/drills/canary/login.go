@@ -19,7 +19,9 @@ type login struct {
 	sentinelPassword string
 	database         string
 	tls              *tls.Config
-	// tlsOptional allows plain text if a server does not offer TLS.
+	// tlsOptional allows plain text if a server does not offer TLS. It is the default if no CA is known. Nothing
+	// authenticates the server then, so PostgreSQL gets only an answer to a challenge. MySQL's caching_sha2_password
+	// and Redis's AUTH cannot work without the password itself.
 	tlsOptional bool
 	// experiment is the UID under which the data is stored.
 	experiment string
@@ -27,7 +29,7 @@ type login struct {
 	hashTag string
 }
 
-func newLogin(e *v1alpha1.ChaosExperiment, secret *corev1.Secret) (*login, error) {
+func newLogin(e *v1alpha1.ChaosExperiment, policy *v1alpha1.DatabasePolicy, secret *corev1.Secret) (*login, error) {
 	for _, key := range []string{"username", "password"} {
 		if _, ok := secret.Data[key]; !ok {
 			return nil, fmt.Errorf("the Secret %q has no key %q: add it", secret.Name, key)
@@ -38,8 +40,8 @@ func newLogin(e *v1alpha1.ChaosExperiment, secret *corev1.Secret) (*login, error
 		sentinelPassword: string(secret.Data["sentinelPassword"]),
 		database:         cmp.Or(e.Spec.Canary.Database, table), experiment: string(e.UID),
 	}
-	switch e.Spec.Canary.TLS {
-	case "", v1alpha1.ProbeTLSPrefer:
+	switch tlsMode(e, policy, secret) {
+	case v1alpha1.ProbeTLSPrefer:
 		l.tlsOptional = true
 		fallthrough
 	case v1alpha1.ProbeTLSRequire:
@@ -52,6 +54,18 @@ func newLogin(e *v1alpha1.ChaosExperiment, secret *corev1.Secret) (*login, error
 		l.tls = verifyCA(roots)
 	}
 	return l, nil
+}
+
+// tlsMode turns the default into VerifyCA if the Secret or the policy shows that the servers have a CA. That excludes
+// plain text too, or an impostor would only have to offer no TLS.
+func tlsMode(e *v1alpha1.ChaosExperiment, policy *v1alpha1.DatabasePolicy, secret *corev1.Secret) v1alpha1.ProbeTLSMode {
+	mode := cmp.Or(e.Spec.Canary.TLS, v1alpha1.ProbeTLSPrefer)
+	probe := policy.Spec.Probe
+	hasCA := len(secret.Data["ca.crt"]) > 0 || probe != nil && probe.TLS == v1alpha1.ProbeTLSVerifyCA
+	if mode == v1alpha1.ProbeTLSPrefer && hasCA {
+		return v1alpha1.ProbeTLSVerifyCA
+	}
+	return mode
 }
 
 // verifyCA verifies the chain but not the name, because certificates do not list the addresses of pods.

@@ -28,12 +28,19 @@ func openPostgres(ctx context.Context, l *login, dial dialFunc) (session, error)
 	}
 	config.Host, config.User, config.Password, config.Database = "server", l.username, l.password, l.database
 	config.TLSConfig, config.Fallbacks = l.tls, nil
+	if l.tlsOptional {
+		config.RequireAuth = "!password"
+	}
 	config.MaxProtocolMessageBodyLen = 1 << 20
 	config.RuntimeParams = map[string]string{"application_name": "mooring-canary"}
 	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
+		if strings.Contains(err.Error(), "server requested password authentication") { // the driver has no type for it
+			return nil, deniedf("the server asks for the password itself, and nothing has verified the server: use " +
+				"scram-sha-256 in pg_hba.conf, add ca.crt to the Secret, or set spec.canary.tls to Require or Disable")
+		}
 		if wrapped, ok := errors.AsType[*pgconn.ConnectError](err); ok {
 			err = wrapped.Unwrap() // without the user name, which comes from the Secret
 		}

@@ -54,7 +54,7 @@ func (c *canary) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*rou
 		return nil, err
 	}
 
-	r.login, err = newLogin(e, secret)
+	r.login, err = newLogin(e, policy, secret)
 	if err != nil {
 		return nil, err
 	}

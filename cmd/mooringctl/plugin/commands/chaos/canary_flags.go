@@ -35,7 +35,7 @@ func (f *canaryFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.secret, "canary-secret", "", "Secret with the canary's username and password")
 	fs.Int32Var(&f.port, "canary-port", 0, "port of the Service, if it has several")
 	fs.StringVar(&f.database, "canary-database", "", "database in which the canary writes (default: mooring_canary)")
-	fs.StringVar(&f.tls, "canary-tls", "", "disable, prefer (if the server offers TLS), require (any certificate), or verify-ca (ca.crt from the Secret) (default: prefer)")
+	fs.StringVar(&f.tls, "canary-tls", "", "disable, prefer (verify-ca if a CA is known, otherwise TLS if the server offers it), require (any certificate), or verify-ca (ca.crt from the Secret) (default: prefer)")
 	fs.StringVar(&f.sentinelMaster, "canary-sentinel-master", "", "name of the Redis master, if the Service leads to Sentinels")
 	fs.DurationVar(&f.recoveryTimeout, "canary-recovery-timeout", 0, "how long after the fault the canary waits for recovery (default: 5m)")
 	fs.Int32Var(&f.maxWriteRate, "canary-max-write-rate", 0, "most writes per second until the failover ends (default: 1000)")

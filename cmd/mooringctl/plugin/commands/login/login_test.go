@@ -2,12 +2,15 @@ package login_test
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	certutil "k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
@@ -185,4 +188,19 @@ func TestABusyAgentIsNoReasonToPrintThePassword(t *testing.T) {
 
 	script, _ = c.login("--features plans")
 	require.NotEmpty(t, script)
+}
+
+func TestALaterCanaryGetsTheCAOfTheProbe(t *testing.T) {
+	ca, _, err := certutil.GenerateSelfSignedCertKey("orders", nil, nil)
+	require.NoError(t, err)
+	file := filepath.Join(t.TempDir(), "ca.pem")
+	require.NoError(t, os.WriteFile(file, ca, 0o600))
+
+	c := newCluster(t, "postgresql")
+	c.login("--ca-file " + file)
+	c.login("--features canary")
+
+	var secret corev1.Secret
+	require.NoError(t, c.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "orders-canary"}, &secret))
+	require.Equal(t, string(ca), string(secret.Data["ca.crt"]))
 }

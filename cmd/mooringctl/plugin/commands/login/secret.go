@@ -15,6 +15,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/login"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // These keys are those of package activeprobe, which builds only for Linux.
@@ -103,8 +104,15 @@ func (s *setup) setCA() error {
 	}
 
 	s.probeSecret.set(keyCA, string(certificates))
-	if s.canarySecret != nil {
-		s.canarySecret.set(keyCA, string(certificates))
-	}
 	return nil
+}
+
+// shareCA gives the canary the CA with which the probe verifies the servers. Only --ca-file replaces one that it has.
+func (s *setup) shareCA() {
+	if s.canarySecret == nil || s.policy.Spec.Probe.TLS != v1alpha1.ProbeTLSVerifyCA {
+		return
+	}
+	if s.caFile != "" || s.canarySecret.value(keyCA) == "" {
+		s.canarySecret.set(keyCA, s.probeSecret.value(keyCA))
+	}
 }

@@ -181,6 +181,7 @@ func (s *setup) editSecrets(isNew bool) error {
 	if s.policy.Spec.Probe.TLS == v1alpha1.ProbeTLSVerifyCA && s.probeSecret.value(keyCA) == "" {
 		return plugin.Failf("policy %q verifies the servers' certificates: specify their CA with --ca-file", s.policy.Name)
 	}
+	s.shareCA()
 
 	if s.passwordWorks() {
 		delete(s.probeSecret.Data, keyPrevious)
