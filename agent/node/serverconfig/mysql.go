@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/system/pages"
 )
 
 const (
@@ -21,8 +19,6 @@ const (
 
 	// defaultPoolBytes is also the default size of a chunk.
 	defaultPoolBytes = 128 << 20
-	// otherBuffersBytes covers the buffers that the kernel can merge into one mapping with the pool.
-	otherBuffersBytes = 512 << 20
 )
 
 var mysqlUnits = map[string]int64{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30, "t": 1 << 40}
@@ -90,22 +86,10 @@ func (s *server) bufferPoolBytes() (int64, error) {
 		}
 		size = max(size, possible)
 	}
-	if s.Engine != state.MariaDB {
-		size, err = o.roundToChunks(size)
-		if err != nil {
-			return 0, err
-		}
+	if s.Engine == state.MariaDB {
+		return size, nil
 	}
-
-	// The server maps its whole pool, so this reveals SET GLOBAL, and a file that has changed or was not found.
-	mapped, err := pages.LargestPrivateMapping(s.Host.ProcRoot(), s.MainPID)
-	if err != nil {
-		return 0, err
-	}
-	if mapped > size+size/8+otherBuffersBytes {
-		return 0, fmt.Errorf("its settings show a buffer pool of %dMi, but it has mapped %dMi", size>>20, mapped>>20)
-	}
-	return size, nil
+	return o.roundToChunks(size)
 }
 
 // roundToChunks rounds a size up as MySQL does.
@@ -162,7 +146,7 @@ func (s *server) optionFiles(given *mysqlOptions) []string {
 		return []string{only}
 	}
 
-	environment, _ := s.procList("environ") // without it, the mapped size still reveals a larger pool
+	environment, _ := s.procList("environ") // without it, the server's mappings still reveal a larger pool
 	below := func(variable, name string) string {
 		for _, entry := range environment {
 			if dir, found := strings.CutPrefix(entry, variable+"="); found && path.IsAbs(dir) {

@@ -34,7 +34,7 @@ type Reader struct {
 	Pods func() []discovery.Running
 }
 
-// CacheBytes returns the size up to which a server's cache can grow.
+// CacheBytes returns the maximum cache size with which a server starts.
 func (r Reader) CacheBytes(in *state.Instance) (int64, error) {
 	s := r.open(in)
 	switch in.Engine.Traits().Cache {

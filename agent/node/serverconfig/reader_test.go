@@ -33,7 +33,6 @@ func (p process) start(t *testing.T) (Reader, *state.Instance) {
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o644))
 	}
 	write("cmdline", "server\x00"+strings.ReplaceAll(p.args, " ", "\x00"))
-	write("maps", "")
 	write("mountinfo", "1 0 0:9 / / rw - overlay overlay rw\n2 1 8:1 /v /data rw - ext4 /dev/sda1 rw\n")
 	write("root/data/db/file", "")
 	write("fd/0", "")
@@ -102,7 +101,6 @@ func TestCacheSizes(t *testing.T) {
 func TestUnknownCacheSizes(t *testing.T) {
 	for want, p := range map[string]process{
 		"innodb_dedicated_server": {engine: state.MySQL, args: "--innodb-dedicated-server"},
-		"has mapped 4096Mi":       {engine: state.MySQL, files: files{"maps": "100000000-200000000 rw-p 00000000 00:00 0\n"}},
 		"more than 256 files":     {engine: state.MySQL, files: files{"root/etc/my.cnf": "!include /etc/my.cnf"}},
 		"no such file":            {engine: state.MySQL, args: "--defaults-file=/gone.cnf"},
 		"relative path":           {engine: state.MySQL, args: "--defaults-file=my.cnf"},

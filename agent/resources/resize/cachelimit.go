@@ -22,17 +22,17 @@ import (
 // fullCache is what is known about a server with a full cache. The zero value means that it has no cache which counts
 // toward its memory limit.
 type fullCache struct {
-	// bytes is the size of the cache.
+	// bytes is the size of the cache. Without a login, it is the size with which the server starts.
 	bytes int64
 	// minUsage and maxUsage bound the server's memory usage. They differ if it is unknown how full the cache is now.
 	minUsage, maxUsage int64
-	// unknown is the reason why the size is not known.
+	// unknown is the reason why the current size is not known.
 	unknown error
 }
 
-// checkServer rejects a memory shrink if the server is starting, stopping or unresponsive. If limit is not 0, it also
-// rejects the shrink unless the server's full cache is known to fit. least describes the smallest limit that fits.
-// checkServer can block on the server and its volume, so the caller must hold no lock.
+// checkServer rejects a memory shrink if the server is starting, stopping, unresponsive or reports a backup. If limit
+// is not 0, it also rejects the shrink unless the server's full cache is known to fit. least describes the smallest
+// limit that fits. checkServer can block on the server and its volume, so the caller must hold no lock.
 func (si *serverInspector) checkServer(
 	ctx context.Context, in *state.Instance, s cgroup.Stat, limit int64, acceptUnknown bool,
 ) (least string, err error) {
@@ -52,15 +52,15 @@ func (si *serverInspector) checkServer(
 	enough := limitFor(cache.maxUsage)
 	doubt := cache.unknown
 	switch {
-	case doubt != nil:
-		doubt = fmt.Errorf("the maximum size of the server's cache is unknown: %w", doubt)
-	case limit < needed:
+	case cache.bytes > 0 && limit < needed:
 		return "", reject.Refused(fmt.Errorf("the server's cache can grow to %dMi, so the server needs %dMi including "+
 			"headroom and would be OOM-killed at a limit of %dMi; shrink the cache first, shrink it with the limit "+
 			"(--cache, or cache: Follow), or use --force", cache.bytes>>20, ceilMiB(needed), limit>>20))
+	case doubt != nil:
+		doubt = fmt.Errorf("the maximum size of the server's cache is unknown: %w", doubt)
 	case limit < enough:
-		doubt = fmt.Errorf("the server needs up to %dMi with a full cache of %dMi, and only a login shows how much of "+
-			"that cache is already in use", ceilMiB(enough), cache.bytes>>20)
+		doubt = fmt.Errorf("the server needs up to %dMi with a full cache: it starts with a cache of %dMi, and only a "+
+			"login shows the current size and how much of it is in use", ceilMiB(enough), cache.bytes>>20)
 	default:
 		return fmt.Sprintf("%dMi with a full server cache of %dMi", ceilMiB(enough), cache.bytes>>20), nil
 	}
@@ -107,15 +107,51 @@ func (si *serverInspector) readFullCache(ctx context.Context, in *state.Instance
 		return fullCache{unknown: unread}, nil
 	}
 
+	return si.configuredCache(in, inUse, unread), nil
+}
+
+// configuredCache is what the settings show about a server that was not asked, for the reason unread. A client can have
+// raised the size since the start, so the settings alone never prove that a cache fits.
+func (si *serverInspector) configuredCache(in *state.Instance, inUse int64, unread error) fullCache {
 	size, err := si.settings.CacheBytes(in)
 	if err != nil {
-		return fullCache{unknown: fmt.Errorf("%w, and %w", unread, err)}, nil
+		return fullCache{unknown: fmt.Errorf("%w, and %w", unread, err)}
 	}
-	cache := fullCache{bytes: size, minUsage: max(inUse, size), maxUsage: inUse + size}
-	if in.Engine.Wire() == state.WireRedis { // maxmemory includes all that the server has allocated
-		cache.maxUsage = cache.minUsage
+
+	cache := fullCache{bytes: size, minUsage: max(inUse, size)}
+	if in.Engine.Traits().Cache != state.MySQL { // the others allocate as they fill, so their size leaves no trace
+		cache.unknown = fmt.Errorf("%w, and a client may have raised the %dMi with which the server starts", unread, size>>20)
+		return cache
 	}
-	return cache, nil
+
+	untouched, err := si.untouchedBytes(in)
+	if err != nil {
+		cache.unknown = fmt.Errorf("%w, and %w", unread, err)
+		return cache
+	}
+
+	cache.maxUsage = inUse + max(size, untouched)
+	return cache
+}
+
+// untouchedBytes returns the private memory that a server has mapped but does not use yet. InnoDB maps its whole buffer
+// pool, also after SET GLOBAL, so the pool cannot grow by more. The result includes other buffers and the stacks of
+// threads, because the kernel can split the pool and merge its parts with other mappings.
+func (si *serverInspector) untouchedBytes(in *state.Instance) (int64, error) {
+	used, err := si.host.ProcessBytes(in.MainPID, "RssAnon:", "VmSwap:")
+	if err != nil {
+		return 0, err
+	}
+
+	mapped, err := si.host.ProcessBytes(in.MainPID, "VmData:")
+	if err != nil {
+		return 0, err
+	}
+	if mapped == 0 {
+		return 0, errors.New("the size of its mappings cannot be read")
+	}
+
+	return mapped - used, nil
 }
 
 // sharedBuffers measures PostgreSQL's shared memory, which needs no login.

@@ -21,7 +21,7 @@
 //   - Page cache is reclaimed in steps before a shrink, because the kubelet rejects a limit below current usage.
 //     The agent uses memory.reclaim, a journaled memory.high before Linux 5.19, or memory.force_empty on cgroup v1.
 //   - Memory does not shrink while a server starts, saves or is backed up, or if the limit would force it to swap.
-//   - Nor does it shrink unless the server's full cache is known to fit, from a login or from package serverconfig.
+//   - Nor does it shrink unless the server's full cache is known to fit, from a login or from the server's mappings.
 //   - CPU shrinks in observed steps, and so does memory if the server needs time to follow. A rollback is one step.
 //   - cpu.max.burst is cleared before a resize and restored afterwards. The kernel rejects a quota below the burst,
 //     and before Linux 6.10 each write of cpu.max divides the burst by 1,000.

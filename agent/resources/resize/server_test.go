@@ -52,11 +52,41 @@ func TestShrinkNeedsACacheThatIsKnownToFit(t *testing.T) {
 	require.NoError(t, shrunk(t, a, 2048, Options{DryRun: true}))
 
 	fakenode.Write(t, f.Root+"/proc/4242/cmdline", "mariadbd\x00--no-defaults\x00--innodb-buffer-pool-size=512M\x00")
-	fakenode.Write(t, f.Root+"/proc/4242/maps", "")
 	require.ErrorContains(t, shrunk(t, a, 512, Options{AcceptUnknownCache: true}), "the server's cache can grow to 512Mi")
-	requireUnknown(900, "needs up to 976Mi with a full cache of 512Mi")
+	requireUnknown(976, "the size of its mappings cannot be read")
+
+	hasMapped := func(mib int64) {
+		status := fmt.Sprintf("RssAnon:\t307200 kB\nVmData:\t%d kB\nVmSwap:\t102400 kB\n", mib<<10)
+		fakenode.Write(t, f.Root+"/proc/4242/status", status)
+	}
+	hasMapped(936) // after SET GLOBAL
+	requireUnknown(976, "needs up to 1000Mi with a full cache: it starts with a cache of 512Mi")
+
+	hasMapped(700)
+	requireUnknown(900, "needs up to 976Mi with a full cache: it starts with a cache of 512Mi")
 	require.Equal(t, before, f.Content(t))
 	require.NoError(t, shrunk(t, a, 976, Options{}))
+}
+
+func TestSettingsDoNotProveThatACacheFits(t *testing.T) {
+	for engine, command := range map[state.Engine]string{
+		state.Redis:   "redis-server --maxmemory 512mb",
+		state.Valkey:  "valkey-server --maxmemory 512mb",
+		state.MongoDB: "mongod --wiredTigerCacheSizeGB=0.5",
+	} {
+		f := newFixture(t)
+		f.AddInstance(t, "/db/orders", "orders").Engine = engine
+		fakenode.Write(t, f.Root+"/proc/4242/cmdline", strings.ReplaceAll(command, " ", "\x00"))
+		a := f.agent(t)
+
+		err := shrunk(t, a, 1000, Options{})
+		require.ErrorIs(t, err, reject.ErrRefused, engine)
+		require.ErrorContains(t, err, "no database login, and a client may have raised the 512Mi with which the server starts")
+
+		accepted := Options{AcceptUnknownCache: true}
+		require.ErrorContains(t, shrunk(t, a, 512, accepted), "the server's cache can grow to 512Mi")
+		require.NoError(t, shrunk(t, a, 1000, accepted))
+	}
 }
 
 // shrunk asks for less memory than the 1 GiB that an instance of a fixture has.

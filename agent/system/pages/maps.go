@@ -131,14 +131,3 @@ func SharedSize(procRoot string, pid int) (size, used int64, err error) {
 	}
 	return size, used, err
 }
-
-// LargestPrivateMapping returns the size of a process's largest writable mapping that has no file or name.
-func LargestPrivateMapping(procRoot string, pid int) (size int64, err error) {
-	areas, err := mapped(filepath.Join(procRoot, strconv.Itoa(pid)))
-	for _, a := range areas {
-		if a.writable() && !a.shared() && a.path == "" {
-			size = max(size, int64(a.end-a.start))
-		}
-	}
-	return size, err
-}

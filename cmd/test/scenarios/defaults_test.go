@@ -65,11 +65,17 @@ func templateAcceptsNoDamage(b *testbed.Bed) {
 }
 
 func decreaseNeedsACacheThatFits(b *testbed.Bed) {
-	db := b.MariaDB("loans-0", testbed.Spec{Memory: "1Gi", Args: "--innodb-buffer-pool-size=512M"})
+	// Without a login, the buffers of MyISAM and Aria cannot be told apart from the pool.
+	const args = "--innodb-buffer-pool-size=512M --innodb-buffer-pool-size-max=1G " +
+		"--key-buffer-size=8M --aria-pagecache-buffer-size=8M"
+	db := b.MariaDB("loans-0", testbed.Spec{Memory: "1Gi", Args: args})
 	b.Policy("loans", "engine: mariadb")
 	awaitRejection(b, "cache can grow to 512Mi", "resize", "--policy=loans", "--memory=256Mi", "--watch")
 	require.EqualValues(b.T, 1024, db.MemoryMiB())
 	b.Admin().Await("full server cache of 512Mi", "mooring", "resize", "--policy=loans", "--memory=896Mi", "--dry-run")
+
+	db.Query("SET GLOBAL innodb_buffer_pool_size = 896 * 1024 * 1024")
+	awaitRejection(b, "only a login shows the current size", "resize", "--policy=loans", "--memory=896Mi", "--dry-run")
 }
 
 func decreaseNeedsAKnownCache(b *testbed.Bed) {
@@ -79,6 +85,9 @@ func decreaseNeedsAKnownCache(b *testbed.Bed) {
 	b.Policy("bounded", "engine: redis")
 	awaitRejection(b, "--accept-risk unknown-cache", "resize", "--policy=open", "--memory=256Mi", "--dry-run")
 	b.Admin().Await("accepted risk", "mooring", "resize", "--policy=open", "--memory=256Mi", "--dry-run", "--accept-risk=unknown-cache")
+	awaitRejection(b, "may have raised the 64Mi", "resize", "--policy=bounded", "--memory=256Mi", "--dry-run")
+
+	b.Policy("bounded", "engine: redis, "+b.Probe("default"))
 	b.Admin().Await("full server cache of 64Mi", "mooring", "resize", "--policy=bounded", "--memory=256Mi", "--dry-run")
 }
 
