@@ -13,7 +13,7 @@ import (
 )
 
 // The agent detects backup tools by their processes in the server's pod, and remote ones by their statements or,
-// for mongodump, by the server's log. It cannot detect a remote clone, which looks like replication.
+// for mongodump, by the server's log. backupviews.go covers those that only a login shows.
 
 // backupPrograms lists the process names of backup and dump tools. The kernel keeps 15 bytes of a name.
 var backupPrograms = map[state.Wire][]string{

@@ -39,6 +39,10 @@ func (si *serverInspector) checkServer(
 	if why := si.startupState(in); why != "" {
 		return "", busyError(why, s.MemoryInUseBytes)
 	}
+	if why := si.reportedBackup(ctx, in); why != "" {
+		return "", busyError(why, s.MemoryInUseBytes)
+	}
+
 	inUse := s.MemoryInUseBytes + s.SwappedBytes + s.InheritedBytes // swapped pages will be needed again
 	cache, err := si.readFullCache(ctx, in, inUse, limit)
 	if err != nil || limit == 0 {

@@ -392,14 +392,23 @@ func (ft *fitter) awaitIdle(ctx context.Context, f *fitAttempt, in *state.Instan
 	}
 	for shrinks(f.want.MemoryBytes, s.MemoryLimitBytes) {
 		why, err := ft.servers.activity(in, g)
-		if err != nil || why == "" {
+		if err != nil {
 			return err
 		}
+
+		pause := time.Second
+		if why == "" {
+			why, pause = ft.servers.reportedBackup(ctx, in), backupPeriod // each check is a login
+		}
+		if why == "" {
+			return nil
+		}
+
 		f.update(func(n *Fitting) { n.Step = "waiting: " + why })
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("stopped waiting while %s: %w", why, context.Cause(ctx))
-		case <-time.After(time.Second):
+		case <-time.After(pause):
 		}
 	}
 	return nil
