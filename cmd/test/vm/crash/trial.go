@@ -52,7 +52,7 @@ func (t *trial) close() {
 func (t *trial) start(ctx context.Context, f bed.Fault, leased bool, during time.Duration) error {
 	r := bed.Request(fmt.Sprintf("%s-%d", f.Kind, time.Now().UnixMilli()), f, during)
 	r.Epoch = 1
-	if len(t.asked) == 0 {
+	if t.over.IsZero() {
 		t.over = time.Now().Add(during)
 	}
 	if leased {
@@ -65,7 +65,7 @@ func (t *trial) start(ctx context.Context, f bed.Fault, leased bool, during time
 		t.asked = append(t.asked, r)
 		return nil
 	}
-	if len(t.asked) > 0 && time.Now().After(t.over) {
+	if time.Now().After(t.over) {
 		return nil // too late, which begin sees
 	}
 	return err
