@@ -15,8 +15,6 @@ const (
 	saturatedAbove = 0.8
 	// idleCores covers the background work of a server without clients.
 	idleCores = 0.05
-	// sessionsPerThrottle is how many sessions one throttled period is assumed to delay at most.
-	sessionsPerThrottle = 50
 )
 
 // Interval is what one instance did in one tick, or in a longer period. Every feature that judges an instance uses
@@ -135,12 +133,6 @@ func (v Interval) Throttled() bool { return v.ThrottledShare() >= ThrottledAbove
 // neither throttling nor run delay.
 func (v Interval) Saturated() bool {
 	return v.UsableMillicores > 0 && oneCPU*v.Load(v.CPU) >= saturatedAbove*float64(v.UsableMillicores)
-}
-
-// LimitMayExplainWait reports whether the CPU limit cannot be ruled out as the cause of the statements' CPU wait.
-// That takes less than Throttled, because one throttled period delays every running session.
-func (v Interval) LimitMayExplainWait() bool {
-	return v.Throttled() || v.Saturated() || v.ThrottledTime > v.Waits().RunQueue/sessionsPerThrottle
 }
 
 // ContendedShare returns the share of their runnable time that threads waited for a CPU.

@@ -233,11 +233,9 @@ type Statements struct {
 // States of TLS text capture.
 const (
 	TLSTextOn = "on"
-	// TLSTextUnsupported means that the server or kernel does not support capture. TLSTextOverBudget
-	// means that the uprobes used too much CPU and were detached. In both states, statements are still
-	// timed as DigestTLS.
+	// TLSTextUnsupported means that the server or kernel does not support capture. Statements are still timed as
+	// DigestTLS.
 	TLSTextUnsupported = "unsupported"
-	TLSTextOverBudget  = "over_budget"
 	// TLSTextSampled is for probes that are attached only part of the time, to stay within their budget.
 	TLSTextSampled = "sampled"
 )

@@ -34,19 +34,14 @@ func socketOf(s proc.Socket) socket {
 	}
 }
 
-// Sockets returns the socket cookies of the established connections to an instance's ports, by client
-// address and port. The value is 0 if several connections share the key. The kernel never reuses a
-// cookie.
-func Sockets(procRoot string, in *state.Instance) (map[netip.AddrPort]uint64, error) {
-	all, err := established(procRoot, in)
-	return cookies(all), err
-}
-
 // maxLocalEnds limits the lookups for one client.
 const maxLocalEnds = 3
 
-// SocketsOf is like Sockets, but may omit all but the given clients. It also returns the addresses to which they are
-// connected, unless there are many. With those as local, a later call does not walk all connections of the node.
+// SocketsOf returns the socket cookies of the established connections to an instance's ports, by client address and
+// port. The value is 0 if several connections share the key. The kernel never reuses a cookie.
+//
+// It may omit all but the given clients. It also returns the addresses to which they are connected, unless there are
+// many. With those as local, a later call does not walk all connections of the node.
 func SocketsOf(procRoot string, in *state.Instance, clients, local []netip.AddrPort) (
 	map[netip.AddrPort]uint64, []netip.AddrPort, error) {
 	var ends []proc.Ends

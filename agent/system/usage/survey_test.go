@@ -143,11 +143,11 @@ func TestConnectionsOfAPort(t *testing.T) {
 	require.Equal(t, c.MeanRoundTrip, c.MaxRoundTrip)
 	require.Less(t, c.MaxRoundTrip, 10*time.Second)
 
-	sockets, err := Sockets("/proc", in)
+	sockets, _, err := SocketsOf("/proc", in, nil, nil)
 	require.NoError(t, err)
 	require.Len(t, sockets, 1)
 	require.NotZero(t, sockets[client.LocalAddr().(*net.TCPAddr).AddrPort()])
-	again, err := Sockets("/proc", in)
+	again, _, err := SocketsOf("/proc", in, nil, nil)
 	require.NoError(t, err)
 	require.Equal(t, sockets, again, "it is another agent that asks again")
 	_, local, err := SocketsOf("/proc", in, nil, nil)
@@ -155,7 +155,7 @@ func TestConnectionsOfAPort(t *testing.T) {
 	again, _, err = SocketsOf("/proc", &state.Instance{MainPID: os.Getpid()}, slices.Collect(maps.Keys(sockets)), local)
 	require.NoError(t, err)
 	require.Equal(t, sockets, again, "without ports, only a lookup can find them")
-	none, err := Sockets("/proc", &state.Instance{MainPID: os.Getpid()})
+	none, _, err := SocketsOf("/proc", &state.Instance{MainPID: os.Getpid()}, nil, nil)
 	require.NoError(t, err)
 	require.Empty(t, none)
 }

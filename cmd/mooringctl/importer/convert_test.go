@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/importer"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/manifest"
 )
 
 func schedule(expression string) string {
@@ -145,7 +146,10 @@ func TestPartialImportFails(t *testing.T) {
 	require.Contains(t, warnings, "HTTPChaos/x: skipped")
 }
 
-func TestReadParsesItsInput(t *testing.T) {
-	_, _, err := importer.Read([]byte(mesh("HTTPChaos", "abort: true")), importer.Options{})
+func TestErrorsNameTheLineOfTheInput(t *testing.T) {
+	documents, err := manifest.Parse("input", []byte(mesh("HTTPChaos", "abort: true")))
+	require.NoError(t, err)
+
+	_, _, err = importer.Convert(documents, importer.Options{})
 	require.ErrorContains(t, err, "input:2: HTTPChaos/x")
 }

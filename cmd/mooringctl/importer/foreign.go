@@ -43,15 +43,6 @@ var ErrPartial = errors.New("nothing was imported: correct the file, or pass --s
 const oneAtATime = "Only one experiment at a time runs on a database cluster. Apply the results one after another, " +
 	"set startingDeadline to queue them, or use a ChaosWorkflow to run them together."
 
-// Read parses YAML or JSON and converts it as Convert does.
-func Read(data []byte, o Options) ([]runtime.Object, []string, error) {
-	documents, err := manifest.Parse("input", data)
-	if err != nil {
-		return nil, nil, err
-	}
-	return Convert(documents, o)
-}
-
 // Convert returns the Mooring resources for the documents, and warnings about every difference in behavior. The
 // error lists the rejected experiments. It wraps ErrPartial if others could be converted.
 func Convert(documents []*manifest.Document, o Options) ([]runtime.Object, []string, error) {

@@ -32,10 +32,8 @@ func Irrelevant(q corev1.ResourceQuota) bool {
 	})
 }
 
-// CheckQuotas returns an error if the changes together would exceed a quota.
-func (n *Namespace) CheckQuotas(changes []Change) error { return n.CheckQuotasWith(changes, n.Pods) }
-
-// CheckQuotasWith is CheckQuotas for changes that also alter pod specs. podsAfter is Pods with the new specs.
+// CheckQuotasWith returns an error if the changes together would exceed a quota. podsAfter is Pods with the specs that
+// the changes leave.
 func (n *Namespace) CheckQuotasWith(changes []Change, podsAfter []corev1.Pod) error {
 	changed := Namespace{Pods: podsAfter}
 	after := Limits{}

@@ -66,7 +66,7 @@ func TestCheckQuotas(t *testing.T) {
 		class("operator: DoesNotExist"):                      "",
 	} {
 		n := Namespace{Quotas: decode[corev1.ResourceQuota](t, quota), Pods: decode[corev1.Pod](t, podYAML)}
-		requireResult(t, n.CheckQuotas([]Change{{server, limitsOf("2", "2Gi"), limitsOf("4", "4Gi")}}), want, quota)
+		requireResult(t, n.CheckQuotasWith([]Change{{server, limitsOf("2", "2Gi"), limitsOf("4", "4Gi")}}, n.Pods), want, quota)
 	}
 }
 
@@ -75,8 +75,8 @@ func TestGrowthUpToThePodSpecIsAlreadyCharged(t *testing.T) {
 		Quotas: decode[corev1.ResourceQuota](t, "spec: {hard: {limits.cpu: 1}}"),
 		Pods:   decode[corev1.Pod](t, podYAML), Limits: Limits{server: limitsOf("1", "2Gi")},
 	}
-	require.NoError(t, n.CheckQuotas([]Change{{server, limitsOf("1", "2Gi"), limitsOf("2", "2Gi")}}))
-	require.ErrorContains(t, n.CheckQuotas([]Change{{server, limitsOf("1", "2Gi"), limitsOf("3", "2Gi")}}), "1 more limits.cpu")
+	require.NoError(t, n.CheckQuotasWith([]Change{{server, limitsOf("1", "2Gi"), limitsOf("2", "2Gi")}}, n.Pods))
+	require.ErrorContains(t, n.CheckQuotasWith([]Change{{server, limitsOf("1", "2Gi"), limitsOf("3", "2Gi")}}, n.Pods), "1 more limits.cpu")
 }
 
 func TestCheckLimitRanges(t *testing.T) {
@@ -110,7 +110,7 @@ func TestGrowthByTheAgentCountsOnce(t *testing.T) {
     spec: {containers: [{name: server, resources: {requests: {cpu: 4, memory: 8Gi}, limits: {cpu: 4, memory: 8Gi}}}]}}`),
 			Limits: Limits{server: limitsOf("4", "16Gi")},
 		}
-		requireResult(t, n.CheckQuotas([]Change{{server, limitsOf("4", "16Gi"), limitsOf("4", "20Gi")}}), "", status)
-		requireResult(t, n.CheckQuotas([]Change{{server, limitsOf("4", "16Gi"), limitsOf("4", "25Gi")}}), "16Gi is in use", status)
+		requireResult(t, n.CheckQuotasWith([]Change{{server, limitsOf("4", "16Gi"), limitsOf("4", "20Gi")}}, n.Pods), "", status)
+		requireResult(t, n.CheckQuotasWith([]Change{{server, limitsOf("4", "16Gi"), limitsOf("4", "25Gi")}}, n.Pods), "16Gi is in use", status)
 	}
 }
