@@ -47,10 +47,6 @@ func completeSnapshot(src Source) *state.Snapshot {
 // Option changes a default of New.
 type Option func(*Exporter)
 
-// WithTick sets how often the source publishes a snapshot, which Live uses to detect a stuck agent. The
-// default is 5s.
-func WithTick(tick time.Duration) Option { return func(e *Exporter) { e.tick = tick } }
-
 // Health is the state of the loop that publishes snapshots. Its methods must not block.
 type Health interface {
 	// Stale returns an error if the latest snapshot is too old to describe the present.
@@ -59,7 +55,7 @@ type Health interface {
 	Stuck() error
 }
 
-// WithHealth makes Live depend on progress instead of the snapshot's age, and withholds stale measurements.
+// WithHealth makes Live depend on the loop's progress, and withholds stale measurements.
 func WithHealth(h Health) Option { return func(e *Exporter) { e.health = h } }
 
 // WithCompact selects whether /metrics serves the compact set, which is described in docs/monitoring.md.
@@ -90,7 +86,6 @@ type Exporter struct {
 	families []family
 	self     selfMetrics
 	registry *prometheus.Registry
-	tick     time.Duration
 	protocol int
 	now      func() time.Time
 	log      *slog.Logger
@@ -112,7 +107,6 @@ func New(src Source, classicBounds []time.Duration, opts ...Option) *Exporter {
 		src:      src,
 		self:     newSelfMetrics(),
 		registry: prometheus.NewRegistry(),
-		tick:     5 * time.Second,
 		now:      time.Now,
 		log:      slog.New(slog.DiscardHandler),
 		failing:  make(map[string]bool),

@@ -6,13 +6,9 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
-
-// staleTicks is the snapshot age, in ticks, above which the agent is considered stuck.
-const staleTicks = 3
 
 // ErrNoSnapshot is returned by Ready and Live before the first tick has ended.
 var ErrNoSnapshot = errors.New("no snapshot yet")
@@ -40,26 +36,19 @@ func (e *Exporter) Ready() error {
 }
 
 // Live returns an error if the agent's loop is stuck. The process should then be restarted, which is safe because
-// faults expire by themselves. Without WithHealth, a snapshot older than three ticks counts as stuck.
+// faults expire by themselves.
 //
 // Before the first snapshot, the error wraps ErrNoSnapshot. Probing the kernel can take minutes on a
 // busy node, so use a startup probe to allow for it. Live ignores the API server, because restarting the
-// agent would not restore it. Clock steps have no effect, because snapshots from this process have a
-// monotonic time. Live does not block.
+// agent would not restore it. Live does not block.
 func (e *Exporter) Live() error {
-	snap := e.src.Snapshot()
-	if snap == nil {
+	if e.src.Snapshot() == nil {
 		return errStarting
 	}
-	if e.health != nil {
-		return e.health.Stuck()
+	if e.health == nil {
+		return nil
 	}
-	limit := staleTicks * e.tick
-	if age := e.now().Sub(snap.Time); age > limit {
-		return fmt.Errorf("agent loop is stuck: last snapshot is %s old, at most %s (%d ticks) expected",
-			age.Round(time.Millisecond), limit, staleTicks)
-	}
-	return nil
+	return e.health.Stuck()
 }
 
 func (e *Exporter) stale() bool { return e.health != nil && e.health.Stale() != nil }

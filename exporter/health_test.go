@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -13,30 +12,14 @@ import (
 )
 
 func TestHealth(t *testing.T) {
-	for name, c := range map[string]struct {
-		snapshot bool
-		since    time.Duration // since the snapshot or, without one, since New
-		ready    string        // the error's beginning; empty means healthy
-		live     string
-	}{
-		"starting":                           {false, time.Second, "agent is starting: no snapshot yet", "agent is starting: no snapshot yet"},
-		"fresh":                              {true, time.Second, "", ""},
-		"three ticks old":                    {true, 6 * time.Second, "", ""},
-		"more than three ticks old":          {true, 6*time.Second + time.Millisecond, "", "agent loop is stuck: last snapshot is 6.001s old, at most 6s (3 ticks) expected"},
-		"from the future, the clock stepped": {true, -time.Hour, "", ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			now := taken()
-			src := new(holder)
-			e := New(src, bounds(), WithTick(2*time.Second), WithClock(func() time.Time { return now }))
-			if c.snapshot {
-				src.Store(snapshot())
-			}
-			now = now.Add(c.since)
-			check(t, e, "/readyz", e.Ready(), c.ready)
-			check(t, e, "/healthz", e.Live(), c.live)
-		})
-	}
+	src := new(holder)
+	e := New(src, bounds(), WithHealth(&loopHealth{}))
+	check(t, e, "/readyz", e.Ready(), "agent is starting: no snapshot yet")
+	check(t, e, "/healthz", e.Live(), "agent is starting: no snapshot yet")
+
+	src.Store(snapshot())
+	check(t, e, "/readyz", e.Ready(), "")
+	check(t, e, "/healthz", e.Live(), "")
 }
 
 func check(t *testing.T, e *Exporter, path string, err error, want string) {
