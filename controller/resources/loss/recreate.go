@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 )
@@ -55,18 +56,11 @@ func (m *Model) recreate(nodes []*fit.Node) []query.PodFit {
 func recreationOrder(a, b *fit.Pod) int {
 	return cmp.Or(
 		cmp.Compare(b.Priority, a.Priority),
-		cmp.Compare(turn(a.Member == nil), turn(b.Member == nil)),
+		ordering.TrueFirst(a.Member == nil, b.Member == nil),
 		cmp.Compare(b.Requests.Memory, a.Requests.Memory),
 		cmp.Compare(a.Namespace, b.Namespace),
 		cmp.Compare(a.Name, b.Name),
 	)
-}
-
-func turn(first bool) int {
-	if first {
-		return 0
-	}
-	return 1
 }
 
 func (m *Model) without(nodes []*fit.Node) *fit.Plan {
@@ -110,7 +104,7 @@ func (m *Model) contested(lost []*fit.Node, pods []*fit.Pod, first map[*fit.Pod]
 	more := slices.ContainsFunc(pods, func(pod *fit.Pod) bool { return contested[pod] })
 	for i := 0; more && i < maxOrders; i++ {
 		slices.SortStableFunc(order, func(a, b *fit.Pod) int {
-			return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(turn(contested[a]), turn(contested[b])))
+			return cmp.Or(cmp.Compare(b.Priority, a.Priority), ordering.TrueFirst(contested[a], contested[b]))
 		})
 
 		more = false

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
@@ -148,20 +149,10 @@ func (d *departure) compare(o *departure) int {
 	}
 	return cmp.Or(
 		cmp.Compare(inventory.RoleOrder(own.Member.Role), inventory.RoleOrder(other.Member.Role)),
-		trueFirst(!d.rebuilt, !o.rebuilt),
-		trueFirst(d.enough, o.enough),
+		ordering.TrueFirst(!d.rebuilt, !o.rebuilt),
+		ordering.TrueFirst(d.enough, o.enough),
 		bySize,
 		cmp.Compare(own.Namespace, other.Namespace),
 		cmp.Compare(own.Name, other.Name),
 	)
-}
-
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
 }

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -26,7 +27,7 @@ func capacityAddress(namespace, pool string) string {
 // capacityPage shows what fills when, in a namespace, a pool or the fleet.
 func (s Source) capacityPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
-	namespace := or(f.namespace(), s.Namespace)
+	namespace := cmp.Or(f.namespace(), s.Namespace)
 
 	spec := v1alpha1.DiagnosticQuerySpec{
 		Type: v1alpha1.QueryCapacity,

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 
 	g "maragu.dev/gomponents"
@@ -30,7 +31,7 @@ func whatIfLinks(namespace string) g.Node {
 // fitPage shows where a pod can grow or move.
 func (s Source) fitPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
-	namespace := or(f.namespace(), s.Namespace)
+	namespace := cmp.Or(f.namespace(), s.Namespace)
 	spec := v1alpha1.DiagnosticQuerySpec{
 		Type: v1alpha1.QueryFit,
 		Pod:  f.name("pod"),

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path"
@@ -25,10 +26,10 @@ func lossAddress(namespace, without string) string {
 // lossPage shows what follows from the loss of some nodes, or by default of each node in turn.
 func (s Source) lossPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
-	namespace := or(f.namespace(), s.Namespace)
+	namespace := cmp.Or(f.namespace(), s.Namespace)
 	spec := v1alpha1.DiagnosticQuerySpec{
 		Type:    v1alpha1.QueryLoss,
-		Without: or(f.text("without"), query.Each),
+		Without: cmp.Or(f.text("without"), query.Each),
 	}
 
 	form := h.Form(h.Class("search"), h.Action(lossPath),

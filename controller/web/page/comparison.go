@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -64,7 +65,7 @@ func (p comparisonReport) draw(buttons, form g.Node) g.Node {
 
 func verdictLevel(v query.Verdict) string {
 	levels := map[query.Verdict]string{query.AsGood: "ok", query.Worse: "critical"}
-	return or(levels[v], "unknown")
+	return cmp.Or(levels[v], "unknown")
 }
 
 func verdictBadge(v query.Verdict) g.Node {

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ func (s Source) comparisonPage(ctx context.Context, r request) (Main, error) {
 		now:       r.now,
 		export:    r.query.Has("export"),
 	}
-	title := "Comparison of " + or(v.database, v.pod)
+	title := "Comparison of " + cmp.Or(v.database, v.pod)
 
 	f := newForm(r.query)
 	spec := comparisonSpec(f, v)
@@ -67,7 +68,7 @@ func comparisonSpec(f *form, v view) v1alpha1.DiagnosticQuerySpec {
 
 	change := f.time("change", v.now)
 	if change.IsZero() {
-		r.Kind = or(r.Kind, comparison.AnyKind)
+		r.Kind = cmp.Or(r.Kind, comparison.AnyKind)
 	} else {
 		r.Change = &metav1.Time{Time: change}
 	}

@@ -1,6 +1,10 @@
 package page
 
-import "github.com/mooring-dev/mooring/agent/api/state"
+import (
+	"cmp"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
+)
 
 // connections lists how the connections of each client have ended, with the failures first.
 func (p *instancePage) connections() dataTable {
@@ -34,5 +38,5 @@ func errorName(engine, code string) string {
 	if len(names) != 1 {
 		return own.ErrorCode(code).Name
 	}
-	return or(own.ErrorCode(code).Name, names[0])
+	return cmp.Or(own.ErrorCode(code).Name, names[0])
 }

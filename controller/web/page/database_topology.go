@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"slices"
 
 	g "maragu.dev/gomponents"
@@ -49,7 +50,7 @@ func activityText(a *query.Activity) string {
 
 func (p databasePage) shard(s query.Shard) g.Node {
 	return h.Div(h.Class("shard "+printable(s.Health())), h.Div(
-		h.Header(h.B(text("Shard "+or(s.Name, "unknown"))), stateBadge(s.State, s.Severity),
+		h.Header(h.B(text("Shard "+cmp.Or(s.Name, "unknown"))), stateBadge(s.State, s.Severity),
 			h.Small(g.Text(activityText(s.Activity)))),
 		p.copies(s.Members)))
 }
@@ -65,7 +66,7 @@ func (p databasePage) copies(all []query.Member) g.Node {
 			}
 			drawn[m.Name] = true
 			followers := items(func(x query.Member) bool { return x.Upstream == m.Pod })
-			list = append(list, h.Li(p.member(m, or(m.Role, "role unknown"), lagText(m)), g.If(followers != nil, h.Ul(followers))))
+			list = append(list, h.Li(p.member(m, cmp.Or(m.Role, "role unknown"), lagText(m)), g.If(followers != nil, h.Ul(followers))))
 		}
 		return list
 	}
@@ -93,7 +94,7 @@ func (p databasePage) member(m query.Member, role, detail string) g.Node {
 	} else if m.State != string(v1alpha1.MemberUp) {
 		state = h.B(h.Class("bad"), state)
 	}
-	return h.Div(h.Class("member"), g.If(m.Error+m.Reason != "", h.Title(printable(or(m.Error, m.Reason)))),
+	return h.Div(h.Class("member"), g.If(m.Error+m.Reason != "", h.Title(printable(cmp.Or(m.Error, m.Reason)))),
 		p.ofMember(m.Name).link(text(m.Name)), badge(m.Health),
 		h.Small(state, text(" · "+joined(role, prefixed("on ", m.Node), detail))))
 }
@@ -112,5 +113,5 @@ var stateWords = map[v1alpha1.ShardState]struct{ words, level string }{
 // stateBadge has the severity of the shard's incident, if there is one.
 func stateBadge(state, severity string) g.Node {
 	w, known := stateWords[v1alpha1.ShardState(state)]
-	return g.If(known, h.Span(h.Class("badge "+printable(or(severity, w.level))), g.Text(capitalized(w.words))))
+	return g.If(known, h.Span(h.Class("badge "+printable(cmp.Or(severity, w.level))), g.Text(capitalized(w.words))))
 }

@@ -69,7 +69,7 @@ func (e experiment) phase() string { return string(cmp.Or(e.Status.Phase, v1alph
 
 // fault comes from the spec until the experiment is admitted.
 func (e experiment) fault() string {
-	return or(e.Status.Fault, faultspec.Line(faultspec.Of(&e.Spec.Fault)))
+	return cmp.Or(e.Status.Fault, faultspec.Line(faultspec.Of(&e.Spec.Fault)))
 }
 
 // target names the pods once they are chosen.
@@ -78,7 +78,7 @@ func (e experiment) target() string {
 	for _, t := range e.Status.Targets {
 		pods = append(pods, t.Pod)
 	}
-	return or(joinNames(pods), report.Whom(&e.Spec.Target))
+	return cmp.Or(joinNames(pods), report.Whom(&e.Spec.Target))
 }
 
 // series is equal for the runs of the same fault on the same policy.
@@ -117,7 +117,7 @@ func (e experiment) verdict() verdict {
 
 	v.reason = e.obstacle()
 	if stored != nil {
-		v.reason = or(stored.Message, v.reason)
+		v.reason = cmp.Or(stored.Message, v.reason)
 	}
 	v.reason = report.WithReadableTimes(v.reason, e.zone)
 	return v
@@ -216,5 +216,5 @@ func (s Source) experimentsPage(ctx context.Context, r request) (Main, error) {
 }
 
 func namespaceForm(f *form, r request) g.Node {
-	return h.Form(h.Class("scope"), h.Action(or(r.path, "./")), f.input("namespace", "Namespace", ""), h.Button(g.Text("Show")))
+	return h.Form(h.Class("scope"), h.Action(cmp.Or(r.path, "./")), f.input("namespace", "Namespace", ""), h.Button(g.Text("Show")))
 }

@@ -217,10 +217,3 @@ func stateCell(faults []string, trouble, well string) g.Node {
 func (i *Instance) stateCell() g.Node {
 	return stateCell(i.Faults, i.Trouble, "ready")
 }
-
-func or(text, otherwise string) string {
-	if text == "" {
-		return otherwise
-	}
-	return text
-}

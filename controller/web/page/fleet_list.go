@@ -22,7 +22,7 @@ func (i *Instance) health() string {
 	if i.Trouble != "" && i.Health != agentpb.HealthCritical {
 		return agentpb.HealthWarning
 	}
-	return or(i.Health, agentpb.HealthUnknown)
+	return cmp.Or(i.Health, agentpb.HealthUnknown)
 }
 
 // latestLoad is negative if it is unknown.
@@ -161,7 +161,7 @@ func (f Fleet) list() g.Node {
 	}
 
 	for _, i := range f.Instances {
-		name := h.A(h.Href(instancePath(&i)), g.If(f.Namespace == "", h.Span(text(i.Namespace+"/"))), h.B(text(or(i.Server, i.Pod))))
+		name := h.A(h.Href(instancePath(&i)), g.If(f.Namespace == "", h.Span(text(i.Namespace+"/"))), h.B(text(cmp.Or(i.Server, i.Pod))))
 		load := durationCell(nil)
 		if i.latestLoad() >= 0 {
 			load = numberCell(i.latestLoad())
@@ -177,7 +177,7 @@ func (f Fleet) list() g.Node {
 func (i *Instance) healthCell() cell {
 	line := joined(prefixed("fault: ", joinNames(i.Faults)), capitalized(i.Trouble))
 	if line == "" && i.health() == agentpb.HealthUnknown {
-		line = or(capitalized(i.Missing), "Not diagnosed yet")
+		line = cmp.Or(capitalized(i.Missing), "Not diagnosed yet")
 	}
 	line = printable(line)
 	return cell{

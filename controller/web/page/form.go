@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -31,7 +32,7 @@ func (f *form) valid() bool { return len(f.problems) == 0 }
 
 // reject keeps the first message about a field.
 func (f *form) reject(name, message string) {
-	f.problems[name] = or(f.problems[name], message)
+	f.problems[name] = cmp.Or(f.problems[name], message)
 }
 
 func (f *form) text(name string) string { return strings.TrimSpace(f.values.Get(name)) }

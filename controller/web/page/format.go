@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"math"
 	"strings"
 	"unicode"
@@ -68,7 +69,7 @@ func card(title string, content ...g.Node) g.Node {
 
 func note(s string) g.Node { return h.P(h.Class("soft"), text(s)) }
 
-func text(s string) g.Node { return g.Text(or(printable(s), "–")) }
+func text(s string) g.Node { return g.Text(cmp.Or(printable(s), "–")) }
 
 // printable replaces control characters in names that clients choose. HTML escaping keeps them, but a carriage return
 // ends a line of a server-sent event, and a bidirectional override reorders the text around it.
@@ -93,14 +94,3 @@ func sqlBlock(statement string) g.Node {
 
 // commandBlock renders a command or a script as it is, with a button that copies it.
 func commandBlock(command string) g.Node { return report.CodeBlock("command", command) }
-
-// trueFirst compares for sorting.
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
-}

@@ -110,7 +110,7 @@ func (f Frame) Write(w io.Writer, m Main) error {
 
 	onController := f.User != ""
 	head := g.Group{
-		h.Base(h.Href(or(f.Base, "/"))), h.Link(h.Rel("stylesheet"), h.Href(or(f.Base, "/")+"style.css")),
+		h.Base(h.Href(cmp.Or(f.Base, "/"))), h.Link(h.Rel("stylesheet"), h.Href(cmp.Or(f.Base, "/")+"style.css")),
 		h.Script(h.Src("live.js"), h.Defer()),
 		g.If(onController, h.Script(h.Src("access.js"), h.Defer())),
 		g.If(!m.static, h.NoScript(h.Meta(g.Attr("http-equiv", "refresh"), h.Content("15")))),
@@ -126,7 +126,7 @@ func (f Frame) Write(w io.Writer, m Main) error {
 }
 
 func (f Frame) menuLink(x route) g.Node {
-	return g.If(x.menu != "" && f.Access&x.needs == x.needs, h.A(h.Href(or(x.pattern[1:], "./")), g.Text(x.menu)))
+	return g.If(x.menu != "" && f.Access&x.needs == x.needs, h.A(h.Href(cmp.Or(x.pattern[1:], "./")), g.Text(x.menu)))
 }
 
 // Login writes the login form. message explains why the previous token was rejected, and is

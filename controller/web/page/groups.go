@@ -173,6 +173,6 @@ func (x group) rows() g.Node {
 	sum := aggregate(x.all)
 	titles := slices.Concat([]string{"Cluster", "State", "Namespace", "", "", ""}, loadTitles)
 	return g.Group{h.Tr(h.Class("sum"), cells(titles, slices.Concat([]g.Node{
-		g.Text(or(x.name, "no name")), stateCell(sum.Faults, x.trouble, "ready"), g.Text(x.namespace), g.Text(count), nil, nil,
+		g.Text(cmp.Or(x.name, "no name")), stateCell(sum.Faults, x.trouble, "ready"), g.Text(x.namespace), g.Text(count), nil, nil,
 	}, sum.load())...)), own}
 }

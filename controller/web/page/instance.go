@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -152,7 +153,7 @@ func (p *instancePage) header() g.Node {
 	}
 	return h.Header(h.Class("title"),
 		h.H1(p.fleetLink(), p.databaseLink(i.Database), title),
-		note(joined(or(i.Engine, or(p.reply.GetExplain().GetEngine(), "pod"))+prefixed(" in namespace ", i.Namespace), i.Role,
+		note(joined(cmp.Or(i.Engine, cmp.Or(p.reply.GetExplain().GetEngine(), "pod"))+prefixed(" in namespace ", i.Namespace), i.Role,
 			prefixed("cluster ", i.Cluster), prefixed("grade ", i.Grade), prefixed("on ", i.Node), i.Site,
 			prefixed("NUMA node ", i.Zone))),
 		g.If(len(p.period.Instances) > 1, h.Div(h.Class("choices"), g.Map(p.period.Instances, server))),

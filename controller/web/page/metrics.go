@@ -144,7 +144,7 @@ func (p *instancePage) load() g.Node {
 	if p.axis.from.After(p.from) {
 		notes = append(notes, "The history starts at "+p.clock(p.axis.from)+".")
 	}
-	missing := "there is nothing to compare with: " + or(p.earlier.Error, "no data from the "+p.compare+" before")
+	missing := "there is nothing to compare with: " + cmp.Or(p.earlier.Error, "no data from the "+p.compare+" before")
 	return h.Section(h.Class("card"), p.toolbar(),
 		g.If(p.compare != "" && len(p.earlierSteps) == 0, h.P(h.Class("alert"), text(sentence(missing)))),
 		p.summary(), drawn, note(strings.Join(notes, " ")))

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -48,7 +50,7 @@ func (s Source) nodesPage(ctx context.Context, r request) (Main, error) {
 	selected := slices.DeleteFunc(slices.Clone(all), func(n Node) bool {
 		return !containsAll(joined(n.Name, prefixed("NodePool ", n.Pool), n.problems()), words)
 	})
-	slices.SortStableFunc(selected, func(a, b Node) int { return trueFirst(a.needsAction(), b.needsAction()) })
+	slices.SortStableFunc(selected, func(a, b Node) int { return ordering.TrueFirst(a.needsAction(), b.needsAction()) })
 	shown, links := pageOf(r, selected, nodesPerPage)
 
 	body := g.Group{
@@ -132,11 +134,11 @@ func instanceGroup(title string, all []Instance) g.Node {
 
 func instanceList(all []Instance) g.Node {
 	all = slices.Clone(all)
-	slices.SortStableFunc(all, func(a, b Instance) int { return trueFirst(a.Trouble != "", b.Trouble != "") })
+	slices.SortStableFunc(all, func(a, b Instance) int { return ordering.TrueFirst(a.Trouble != "", b.Trouble != "") })
 
 	return h.Ul(g.Map(all, func(i Instance) g.Node {
 		return h.Li(
-			h.A(h.Href(instancePath(&i)), text(i.Namespace+"/"+or(i.Server, i.Pod))),
+			h.A(h.Href(instancePath(&i)), text(i.Namespace+"/"+cmp.Or(i.Server, i.Pod))),
 			h.Small(g.Text(" "+printable(i.Role)+" ")),
 			g.If(len(i.Faults) > 0, h.B(text("fault: "+joinNames(i.Faults)+" "))),
 			g.If(i.Trouble != "", g.Group{badge(i.health()), h.Div(text(capitalized(i.Trouble)))}),

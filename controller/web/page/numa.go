@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -77,7 +78,7 @@ func placementRow(m query.Machine, in query.PlacedInstance) []cell {
 		name = cell{content: h.A(h.Href(numaPath(in.Namespace, in.Pod)), text(in.Namespace+"/"+in.Pod))}
 	}
 
-	row := []cell{name, textCell(in.Role), textCell(or(in.PinnedTo, "not pinned"))}
+	row := []cell{name, textCell(in.Role), textCell(cmp.Or(in.PinnedTo, "not pinned"))}
 	for _, n := range m.Nodes {
 		row = append(row, bytesCell(in.MemoryOn(n.ID), in.Bytes[n.ID]))
 	}
@@ -102,7 +103,7 @@ func drawMigrations(m query.Machine, in query.PlacedInstance) g.Node {
 	options := g.Map(in.Migrations, func(migration query.Migration) g.Node {
 		return g.Group{
 			h.H3(g.Textf("Pin to NUMA node %d", migration.To)),
-			h.P(text(capitalized(joined(or(migration.Error, migration.Cost), spareOn(m, migration.To))))),
+			h.P(text(capitalized(joined(cmp.Or(migration.Error, migration.Cost), spareOn(m, migration.To))))),
 			g.If(migration.Error == "", commandBlock(migration.Command(in))),
 		}
 	})

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"regexp"
@@ -88,7 +89,7 @@ func (r request) address(changes map[string]string) string {
 	for name, value := range changes {
 		parameters[name] = value
 	}
-	return withQuery(or(r.path, "./"), parameters)
+	return withQuery(cmp.Or(r.path, "./"), parameters)
 }
 
 func match(u *url.URL) (route, request, bool) {
@@ -131,5 +132,5 @@ func (x route) partsOf(path string) (map[string]string, bool) {
 // NamespaceOf returns the namespace that a page shows, or "" for all.
 func NamespaceOf(u *url.URL) string {
 	_, r, _ := match(u)
-	return or(r.part("namespace"), newForm(u.Query()).name("namespace"))
+	return cmp.Or(r.part("namespace"), newForm(u.Query()).name("namespace"))
 }

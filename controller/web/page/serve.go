@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"mime"
@@ -47,7 +48,7 @@ func ServeAsset(out http.ResponseWriter, in *http.Request) {
 func (f Frame) Serve(out http.ResponseWriter, m Main) {
 	header := out.Header()
 	if m.redirect != "" {
-		header.Set("Location", or(f.Base, "/")+m.redirect)
+		header.Set("Location", cmp.Or(f.Base, "/")+m.redirect)
 		out.WriteHeader(m.Status())
 		return
 	}
@@ -62,7 +63,7 @@ func (f Frame) Serve(out http.ResponseWriter, m Main) {
 		header.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": m.File}))
 	}
 
-	header.Set("Content-Type", or(m.contentType, "text/html")+"; charset=utf-8")
+	header.Set("Content-Type", cmp.Or(m.contentType, "text/html")+"; charset=utf-8")
 	out.WriteHeader(m.Status())
 	if err := f.Write(out, m); err != nil {
 		panic(http.ErrAbortHandler) // otherwise a part of a file would look complete

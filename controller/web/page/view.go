@@ -71,7 +71,7 @@ func (r request) view() (view, error) {
 	if !f.valid() {
 		form := h.Section(h.Class("card"), h.Form(h.Class("search"), h.Action(r.path), periodInputs(f),
 			hidden("server", v.server), hidden("compare", v.compare), h.Button(g.Text("Show"))))
-		return v, inputError{errInvalid, invalidInput(or(v.pod, v.database), form)}
+		return v, inputError{errInvalid, invalidInput(cmp.Or(v.pod, v.database), form)}
 	}
 
 	if v.pod != "" {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -155,10 +156,10 @@ func (r Reader) instances(ctx context.Context, namespace, pod string) ([]page.In
 	}
 	// A pod is listed once, unless it also has a gateway. Its page leads to all its servers.
 	compare := func(a, b page.Instance) int {
-		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod), order(a.Gateway, b.Gateway))
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod), ordering.TrueFirst(!a.Gateway, !b.Gateway))
 	}
 	slices.SortStableFunc(all, func(a, b page.Instance) int {
-		return cmp.Or(compare(a, b), order(a.Trouble == "", b.Trouble == ""))
+		return cmp.Or(compare(a, b), ordering.TrueFirst(a.Trouble != "", b.Trouble != ""))
 	})
 	return slices.CompactFunc(all, func(a, b page.Instance) bool { return compare(a, b) == 0 }), nil
 }
@@ -322,15 +323,4 @@ func addMeasurements(f guard.Figures, in *agentpb.Instance) {
 func isGateway(engine state.Engine, pod *corev1.Pod) bool {
 	return engine.Traits().Stateless ||
 		slices.Contains([]string{"gateway", "proxy", "router", "coordinator"}, pod.Labels["app.kubernetes.io/component"])
-}
-
-// order sorts false before true.
-func order(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
 }

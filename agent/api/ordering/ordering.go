@@ -1,0 +1,13 @@
+// Package ordering compares values that package cmp does not support.
+package ordering
+
+// TrueFirst compares two booleans as cmp.Compare does, with true before false.
+func TrueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
