@@ -198,10 +198,7 @@ func superuserLogins(in *Input, r *result) {
 func some(names []string) string {
 	const listed = 3
 	slices.Sort(names)
-	if len(names) > listed {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:listed], ", "), len(names)-listed)
-	}
-	return strings.Join(names, ", ")
+	return units.Abbreviate(names, listed)
 }
 
 func newNetworks(in *Input, r *result) {

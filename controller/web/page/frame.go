@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
@@ -210,8 +210,5 @@ func dateTime(t time.Time) string {
 // joinNames joins the first three names with commas, and appends the number of remaining names.
 func joinNames(all []string) string {
 	const most = 3
-	if len(all) > most {
-		all = append(slices.Clone(all[:most]), fmt.Sprintf("and %d more", len(all)-most))
-	}
-	return strings.Join(all, ", ")
+	return units.AbbreviateWithComma(all, most)
 }

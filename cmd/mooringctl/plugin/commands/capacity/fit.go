@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/pflag"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
@@ -102,15 +102,11 @@ func groupNodes(nodes []query.NodeFit, rowForEach bool) [][]query.NodeFit {
 
 func nodeNames(group []query.NodeFit) string {
 	var names []string
-	for _, n := range group[:min(len(group), namesPerRow)] {
+	for _, n := range group {
 		names = append(names, n.Node)
 	}
 
-	if len(group) > namesPerRow {
-		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(group)-namesPerRow)
-	}
-
-	return strings.Join(names, ", ")
+	return units.Abbreviate(names, namesPerRow)
 }
 
 func checkFits(reply *query.Fit, subject string) error {

@@ -3,12 +3,12 @@ package login
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/deploy/probes"
 )
@@ -126,13 +126,5 @@ func trimmed(items []string) (kept []string) {
 // list prints a few names.
 func list[T ~string](names []T) string {
 	const shown = 8
-	var texts []string
-	for _, name := range names[:min(len(names), shown)] {
-		texts = append(texts, string(name))
-	}
-
-	if len(names) > shown {
-		texts = append(texts, fmt.Sprintf("and %d more", len(names)-shown))
-	}
-	return strings.Join(texts, ", ")
+	return units.AbbreviateWithComma(names, shown)
 }

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/system"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -206,8 +207,5 @@ func (o *Overview) checkPolicies(c *plugin.Client) {
 // abbreviate joins the first few names.
 func abbreviate(names []string) string {
 	const limit = 3
-	if len(names) > limit {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
-	}
-	return strings.Join(names, ", ")
+	return units.Abbreviate(names, limit)
 }
