@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -47,14 +46,9 @@ func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter, guard 
 	srv := &http.Server{
 		Handler: e.Handler(), ReadHeaderTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
 	}
-	stop := context.AfterFunc(ctx, func() { srv.Close() })
-	defer stop()
 	l = transport.NewLimitedListener(l, maxClients)
 	if guard != nil {
 		l = guard.Protect(srv, l)
 	}
-	if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
+	return transport.Serve(ctx, srv, l)
 }

@@ -28,7 +28,7 @@ func (c *Controller) serveHTTP(ctx context.Context, l net.Listener) error {
 	if guard := c.opts.MetricsGuard; guard != nil {
 		l = guard.Protect(s, l)
 	}
-	return wiring.RunServer(ctx, s, l)
+	return transport.Serve(ctx, s, l)
 }
 
 // A ServerGuard adds authentication to an HTTP server.

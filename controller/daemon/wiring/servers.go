@@ -3,7 +3,6 @@ package wiring
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"net"
 	"net/http"
 	"time"
@@ -19,7 +18,7 @@ const MaxClients = 64
 
 // ServeOn answers short requests on l until ctx ends.
 func ServeOn(ctx context.Context, l net.Listener, h http.Handler) error {
-	return RunServer(ctx, NewServer(h), l)
+	return transport.Serve(ctx, NewServer(h), l)
 }
 
 // NewServer returns a server for short requests.
@@ -28,15 +27,6 @@ func NewServer(h http.Handler) *http.Server {
 		Handler: h, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: time.Minute,
 		IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
 	}
-}
-
-// RunServer serves on l until ctx ends.
-func RunServer(ctx context.Context, s *http.Server, l net.Listener) error {
-	defer context.AfterFunc(ctx, func() { s.Close() })()
-	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
 }
 
 // ServeWebhook serves the admission webhook on l until ctx ends.

@@ -31,7 +31,7 @@ func (r *Reconcilers) ServeUsers(ctx context.Context, l net.Listener) error {
 	}
 	s := NewServer(r.Users.Protect(webhook.Reviewer(review)))
 	s.SetKeepAlivesEnabled(false) // an open connection would keep leading to a previous leader
-	return RunServer(ctx, s, l)
+	return transport.Serve(ctx, s, l)
 }
 
 // Observe passes a watch event to the trail if users act through objects of its kind.

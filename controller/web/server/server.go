@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/mooring-dev/mooring/agent/api/transport"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -80,11 +81,7 @@ func NewServer(config *rest.Config, reader Reader, leader Leader, namespace stri
 // Serve serves the web UI on l until ctx ends.
 func (w *Server) Serve(ctx context.Context, l net.Listener) error {
 	s := &http.Server{Handler: w.Handler(), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: maxFormBytes}
-	defer context.AfterFunc(ctx, func() { s.Close() })()
-	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
+	return transport.Serve(ctx, s, l)
 }
 
 // Handler returns the routes of the web UI.

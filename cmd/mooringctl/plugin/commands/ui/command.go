@@ -4,7 +4,6 @@ package ui
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mooring-dev/mooring/agent/api/transport"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/controller/web/page"
 )
@@ -69,9 +69,10 @@ func run(ctx context.Context, c *plugin.Client, port uint16) error {
 		now:    c.Now,
 	}
 	server := &http.Server{Handler: s.handler(), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute}
-	defer context.AfterFunc(ctx, func() { server.Close() })()
 	fmt.Fprintf(c.Out, "Open http://%s/%s/\nPress Ctrl+C to stop.\n", l.Addr(), s.secret)
-	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+
+	err = transport.Serve(ctx, server, l)
+	if err != nil {
 		return plugin.Failf("serve the web UI: %w", err)
 	}
 	return nil
