@@ -93,16 +93,11 @@ var byCode = map[string]*Failure{
 	"error 1105": {Reason: "the server has failed without a specific error (error 1105): see its log", Kind: Passing},
 }
 
-func isDeclined(err error) bool {
-	_, ok := errors.AsType[*budget.Declined](err)
-	return ok
-}
-
 func serverFailure(err error) *activeprobe.Failure {
 	if f, ok := errors.AsType[*activeprobe.Failure](err); ok {
 		return f
 	}
-	return &activeprobe.Failure{Reason: activeprobe.ReasonError, Detail: err.Error(), Answered: !isDeclined(err)}
+	return &activeprobe.Failure{Reason: activeprobe.ReasonError, Detail: err.Error(), Answered: !budget.IsDeclined(err)}
 }
 
 func failureOf(err error) *Failure {
@@ -112,7 +107,7 @@ func failureOf(err error) *Failure {
 	switch f := serverFailure(err); {
 	case errors.Is(err, reply.ErrMalformed):
 		return errMalformed
-	case isDeclined(err):
+	case budget.IsDeclined(err):
 		return &Failure{Reason: err.Error(), Kind: Unreachable}
 	case f.Detail == activeprobe.ErrReplyTooLarge.Detail:
 		return errTooLarge
@@ -134,7 +129,7 @@ func failureOf(err error) *Failure {
 func loginFailure(database string, err error) *Failure {
 	f := serverFailure(err)
 	switch {
-	case isDeclined(err):
+	case budget.IsDeclined(err):
 		return failureOf(err)
 	case f.Reason == activeprobe.ReasonBusy:
 		return &Failure{"no connection is free for plans (" + f.Detail + "): check the account's connection limit", Unreachable}

@@ -7,6 +7,7 @@ package budget
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -45,6 +46,12 @@ const (
 type Declined struct{ Reason, Remedy string }
 
 func (d *Declined) Error() string { return d.Reason + ": " + d.Remedy }
+
+// IsDeclined reports whether an error is or wraps a Declined.
+func IsDeclined(err error) bool {
+	_, ok := errors.AsType[*Declined](err)
+	return ok
+}
 
 var (
 	errTime       = &Declined{"Mooring has used up its share of the server's time", "try again in a minute"}

@@ -106,11 +106,6 @@ func (s *survey) pause() error {
 	return nil
 }
 
-func isDeclined(err error) bool {
-	_, ok := errors.AsType[*budget.Declined](err)
-	return ok
-}
-
 func (s *survey) disconnect() {
 	if s.conn != nil {
 		_ = s.conn.Close() // the server ends the session in any case
@@ -130,7 +125,7 @@ func (s *survey) Ask(words ...string) (reply.Rows, error) {
 		return reply.Rows{}, err
 	}
 	rows, err := s.conn.Ask(words...)
-	if isDeclined(err) {
+	if budget.IsDeclined(err) {
 		s.disconnect()
 		s.lost = err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/database/budget"
 	"github.com/mooring-dev/mooring/agent/database/reply"
 )
 
@@ -306,7 +307,7 @@ func postgresDatabases(s *survey) error {
 		s.disconnect()
 		s.database = row.Name
 		failure := s.connect()
-		if isDeclined(failure) || failure == errOutOfTime {
+		if budget.IsDeclined(failure) || failure == errOutOfTime {
 			return failure
 		}
 		if failure != nil {
