@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/prometheus/common/expfmt"
@@ -14,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
 
 // agentMetricsTimeout keeps one agent from delaying the reply about the others for long.
@@ -34,18 +34,14 @@ func (c *Controller) answerMetrics(ctx context.Context, namespace string, spec v
 	defer cancel()
 
 	texts := make([]query.MetricsText, len(spec.Metrics.Nodes))
-	var wg sync.WaitGroup
-	for i, node := range spec.Metrics.Nodes {
-		wg.Go(func() {
-			reply, err := c.fleet.Metrics(ctx, node, &agentpb.MetricsRequest{Prefixes: spec.Metrics.Prefixes})
-			if err != nil {
-				texts[i].Error = fleet.Text(err)
-				return
-			}
-			texts[i].Text = reply.GetText()
-		})
-	}
-	wg.Wait()
+	kube.Parallelize(len(texts), func(i int) {
+		reply, err := c.fleet.Metrics(ctx, spec.Metrics.Nodes[i], &agentpb.MetricsRequest{Prefixes: spec.Metrics.Prefixes})
+		if err != nil {
+			texts[i].Error = fleet.Text(err)
+			return
+		}
+		texts[i].Text = reply.GetText()
+	})
 
 	byNode := query.Metrics{}
 	for i, node := range spec.Metrics.Nodes {

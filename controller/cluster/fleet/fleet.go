@@ -274,25 +274,6 @@ func (f *Fleet) Apply(ctx context.Context, node string, session uint64, r *agent
 	return c.Apply(ctx, stamped)
 }
 
-// History requests an instance's past measurements from a node's agent. An *Error means that nothing was
-// sent.
-func (f *Fleet) History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-	c, err := f.client(node)
-	if err != nil {
-		return nil, err
-	}
-	return c.History(ctx, r)
-}
-
-// Reach makes a node's agent try to connect to an address. It returns the same errors as History.
-func (f *Fleet) Reach(ctx context.Context, node string, r *agentpb.ReachRequest) (*agentpb.ReachReply, error) {
-	c, err := f.client(node)
-	if err != nil {
-		return nil, err
-	}
-	return c.Reach(ctx, r)
-}
-
 // CertificateExpires returns when the client certificate expires, or zero if none is loaded.
 func (f *Fleet) CertificateExpires() time.Time {
 	config, err := f.files.current()
