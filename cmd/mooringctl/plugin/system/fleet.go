@@ -6,7 +6,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/adopt"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
-	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -23,10 +22,8 @@ func askController(ctx context.Context, c *plugin.Client, s *plugin.Session, pod
 		return false
 	}
 
-	ctx, cancel := c.WithTimeout(ctx)
-	defer cancel()
 	var entries []fleetEntry
-	if err := query.Do(ctx, s, s.Namespace, v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryFleet}, &entries); err != nil {
+	if err := c.Query(ctx, s, s.Namespace, v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryFleet}, &entries); err != nil {
 		return false
 	}
 

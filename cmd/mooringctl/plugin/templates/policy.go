@@ -99,10 +99,8 @@ func checkEntries(ctx context.Context, c *plugin.Client, s *plugin.Session, poli
 		spec.Templates = append(spec.Templates, entry.Name)
 	}
 
-	ctx, cancel := c.WithTimeout(ctx)
-	defer cancel()
 	var checks []query.TemplateCheck
-	if err := query.Do(ctx, s, s.Namespace, spec, &checks); err != nil {
+	if err := c.Query(ctx, s, s.Namespace, spec, &checks); err != nil {
 		return c.APIError("check the templates", err)
 	}
 

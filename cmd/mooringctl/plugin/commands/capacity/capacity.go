@@ -93,11 +93,7 @@ func (o options) run(ctx context.Context, c *plugin.Client) error {
 }
 
 func fetch(ctx context.Context, c *plugin.Client, s *plugin.Session, pool string, allNamespaces bool) (*query.Capacity, error) {
-	namespace := s.Namespace
-	if allNamespaces {
-		c.FindSystemNamespace(ctx, s)
-		namespace = c.SystemNamespace
-	}
+	namespace := c.QueryNamespace(ctx, s, allNamespaces)
 
 	spec := v1alpha1.DiagnosticQuerySpec{
 		Type:          v1alpha1.QueryCapacity,
@@ -105,11 +101,8 @@ func fetch(ctx context.Context, c *plugin.Client, s *plugin.Session, pool string
 		AllNamespaces: allNamespaces,
 	}
 
-	ctx, cancel := c.WithTimeout(ctx)
-	defer cancel()
-
 	result := &query.Capacity{}
-	err := query.Do(ctx, s, namespace, spec, result)
+	err := c.Query(ctx, s, namespace, spec, result)
 
 	return result, err
 }

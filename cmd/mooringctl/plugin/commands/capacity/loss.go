@@ -29,11 +29,7 @@ func askLoss(ctx context.Context, c *plugin.Client, without, pool string) error 
 		AllNamespaces: c.AllNamespaces || pool != "" && c.Namespace == "",
 	}
 
-	namespace := s.Namespace
-	if spec.AllNamespaces {
-		c.FindSystemNamespace(ctx, s)
-		namespace = c.SystemNamespace
-	}
+	namespace := c.QueryNamespace(ctx, s, spec.AllNamespaces)
 
 	reply := &query.Losses{}
 

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
-	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -71,10 +70,7 @@ func (w *whatIf) run(cmd *cobra.Command, c *plugin.Client, args []string, pool s
 }
 
 func ask(ctx context.Context, c *plugin.Client, s *plugin.Session, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
-	ctx, cancel := c.WithTimeout(ctx)
-	defer cancel()
-
-	err := query.Do(ctx, s, namespace, spec, reply)
+	err := c.Query(ctx, s, namespace, spec, reply)
 	if err != nil {
 		return queryError(c, err)
 	}

@@ -56,9 +56,7 @@ func (r *request) send(ctx context.Context) (*query.Reply, error) {
 }
 
 func (r *request) do(ctx context.Context, reply any) error {
-	ctx, cancel := r.WithTimeout(ctx)
-	defer cancel()
-	return r.APIError(strings.ToLower(string(r.spec.Type)), query.Do(ctx, r.session, r.session.Namespace, r.spec, reply))
+	return r.APIError(strings.ToLower(string(r.spec.Type)), r.Query(ctx, r.session, r.session.Namespace, r.spec, reply))
 }
 
 // show sends the query and prints the reply, as the given sections unless -o is set.

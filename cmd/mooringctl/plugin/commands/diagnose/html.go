@@ -69,7 +69,5 @@ func (r *request) selectedPods(ctx context.Context) (pods []string, _ error) {
 }
 
 func (r *request) pageData(ctx context.Context, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
-	ctx, cancel := r.WithTimeout(ctx)
-	defer cancel()
-	return r.APIError("diagnose", query.Do(ctx, r.session, r.session.Namespace, spec, reply))
+	return r.APIError("diagnose", r.Query(ctx, r.session, r.session.Namespace, spec, reply))
 }

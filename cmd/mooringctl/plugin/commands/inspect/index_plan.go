@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -63,30 +62,12 @@ func fetchIndexPlans(ctx context.Context, c *plugin.Client, spec v1alpha1.Diagno
 		return nil, err
 	}
 
-	wait := spec.Refresh
-	for {
+	notice := "waiting for the agents, which limit their load on the servers; --cached shows the latest results"
+	return poll(ctx, c, spec, notice, func(spec v1alpha1.DiagnosticQuerySpec) (*query.IndexPlans, bool, error) {
 		plans := &query.IndexPlans{}
-		bounded, cancel := c.WithTimeout(ctx)
-		err := query.Do(bounded, s, s.Namespace, spec, plans)
-		cancel()
-		if err != nil {
-			return nil, c.APIError("index-plan", err)
-		}
-		if !plans.Running || !wait {
-			return plans, nil
-		}
-
-		if spec.Refresh {
-			fmt.Fprintln(c.ErrOut, "waiting for the agents, which limit their load on the servers; --cached shows the latest results")
-		}
-		spec.Refresh = false
-
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(pollInterval):
-		}
-	}
+		err := c.Query(ctx, s, s.Namespace, spec, plans)
+		return plans, plans.Running, c.APIError("index-plan", err)
+	})
 }
 
 func printIndexPlans(c *plugin.Client, plans *query.IndexPlans) error {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
-	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -31,9 +30,6 @@ read the servers again. With --cached or -A, they return their daily results. -A
 
 The command requires the ClusterRole mooring-diagnose in the namespace. For -A, it requires that role in
 Mooring's own namespace.`
-
-// pollInterval is the pause between two queries while servers are being read.
-const pollInterval = time.Second
 
 type options struct {
 	policy        string
@@ -91,11 +87,7 @@ func fetch(ctx context.Context, c *plugin.Client, o options) (*report.Inspection
 	if err != nil {
 		return nil, err
 	}
-	namespace := s.Namespace
-	if c.AllNamespaces {
-		c.FindSystemNamespace(ctx, s)
-		namespace = c.SystemNamespace
-	}
+	namespace := c.QueryNamespace(ctx, s, c.AllNamespaces)
 	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryInspect, Policy: o.policy, AllNamespaces: c.AllNamespaces}
 	if o.audit {
 		spec.Type, spec.Refresh = v1alpha1.QueryAudit, !o.cached && !c.AllNamespaces
@@ -103,29 +95,16 @@ func fetch(ctx context.Context, c *plugin.Client, o options) (*report.Inspection
 	if o.since > 0 {
 		spec.ChangesSince = new(metav1.NewTime(time.Now().Add(-o.since)))
 	}
-	// The agents end a reading after ten minutes.
-	for wait := spec.Refresh; ; spec.Refresh = false {
+
+	notice := "waiting for the agents, which read large servers slowly; --cached shows the latest results"
+	return poll(ctx, c, spec, notice, func(spec v1alpha1.DiagnosticQuerySpec) (*report.Inspection, bool, error) {
 		result := &report.Inspection{}
-		bounded, cancel := c.WithTimeout(ctx)
-		err := query.Do(bounded, s, namespace, spec, result)
-
-		cancel()
+		err := c.Query(ctx, s, namespace, spec, result)
 		if err != nil {
-			return nil, c.APIError("inspect", fmt.Errorf("%w%s", err, c.NamespaceHint()))
+			return nil, false, c.APIError("inspect", fmt.Errorf("%w%s", err, c.NamespaceHint()))
 		}
-
-		if !result.Running || !wait {
-			return result, nil
-		}
-		if spec.Refresh {
-			fmt.Fprintln(c.ErrOut, "waiting for the agents, which read large servers slowly; --cached shows the latest results")
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(pollInterval):
-		}
-	}
+		return result, result.Running, nil
+	})
 }
 
 func checkScores(result *report.Inspection, minimum int) error {

@@ -49,12 +49,9 @@ type featureReport struct {
 }
 
 func (s *setup) query(ctx context.Context) (*query.Login, error) {
-	ctx, cancel := s.WithTimeout(ctx)
-	defer cancel()
-
 	checked := &query.Login{}
 	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryLogin, Policy: s.policy.Name}
-	if err := query.Do(ctx, s.session, s.policy.Namespace, spec, checked); err != nil {
+	if err := s.Query(ctx, s.session, s.policy.Namespace, spec, checked); err != nil {
 		return nil, s.APIError("check the login", err)
 	}
 	return checked, nil

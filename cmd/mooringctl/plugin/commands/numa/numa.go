@@ -54,16 +54,10 @@ func run(ctx context.Context, c *plugin.Client, spec v1alpha1.DiagnosticQuerySpe
 	if err != nil {
 		return err
 	}
-	namespace := s.Namespace
-	if spec.AllNamespaces {
-		c.FindSystemNamespace(ctx, s)
-		namespace = c.SystemNamespace
-	}
+	namespace := c.QueryNamespace(ctx, s, spec.AllNamespaces)
 
-	ctx, cancel := c.WithTimeout(ctx)
-	defer cancel()
 	var reply query.NUMA
-	if err := query.Do(ctx, s, namespace, spec, &reply); err != nil {
+	if err := c.Query(ctx, s, namespace, spec, &reply); err != nil {
 		return c.APIError("numa", err)
 	}
 

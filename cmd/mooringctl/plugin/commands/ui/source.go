@@ -73,10 +73,8 @@ func (s *source) send(ctx context.Context, namespace string, spec v1alpha1.Diagn
 
 	cached, ok := s.replies.Load(key)
 	if !ok {
-		ctx, cancel := s.client.WithTimeout(ctx)
-		defer cancel()
 		var fresh json.RawMessage
-		err := query.Do(ctx, s.session, namespace, spec, &fresh)
+		err := s.client.Query(ctx, s.session, namespace, spec, &fresh)
 		if _, rejected := errors.AsType[query.ReplyError](err); rejected {
 			return err
 		}
