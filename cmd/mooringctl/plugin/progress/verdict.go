@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
@@ -23,17 +21,20 @@ func AwaitVerdict(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v
 	within := faultspec.VerdictWithin + faultspec.CanaryResultWithin(x.Spec.Canary)
 	bounded, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	last := x.DeepCopy()
-	seen := func(o client.Object) State {
-		if now, ok := o.(*v1alpha1.ChaosExperiment); ok {
-			last = now.DeepCopy()
-		}
-		if last.Status.Verdict != nil || last.Status.Report != "" {
+
+	onUpdate := func(now *v1alpha1.ChaosExperiment) State {
+		if now.Status.Verdict != nil || now.Status.Report != "" {
 			return Finished
 		}
 		return Running
 	}
-	err := Watch(bounded, c, &Watcher{Session: s, Object: x, List: &v1alpha1.ChaosExperimentList{}, OnUpdate: seen})
+
+	last, err := Watch(bounded, c, &Watcher[*v1alpha1.ChaosExperiment]{
+		Session:  s,
+		Object:   x,
+		List:     &v1alpha1.ChaosExperimentList{},
+		OnUpdate: onUpdate,
+	})
 	last.DeepCopyInto(x)
 	again := fmt.Sprintf("%s wait experiment %s -n %s", c.Name, x.Name, x.Namespace)
 	switch {

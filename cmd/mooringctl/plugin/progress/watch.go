@@ -30,27 +30,37 @@ const (
 )
 
 // Watcher holds a resource to watch and the callbacks for it.
-type Watcher struct {
+type Watcher[T client.Object] struct {
 	*plugin.Session
-	Object client.Object
+	Object T
 	// List is an empty list of the object's kind.
 	List     client.ObjectList
-	OnUpdate func(client.Object) State
-	// OnTick is optional and is called every second.
-	OnTick func()
+	OnUpdate func(T) State
+	// OnTick is optional and is called every second with the latest version.
+	OnTick func(T)
+	// latest is the version that OnUpdate has received last.
+	latest T
 	// hint fires when it is time to warn that no controller has processed the resource. It is nil once
 	// the resource has a status.
 	hint <-chan time.Time
 }
 
 // Watch calls f.OnUpdate with each version of the resource until that returns Finished. It retries
-// while the API server is unreachable.
-func Watch(ctx context.Context, c *plugin.Client, f *Watcher) error {
-	o := f.Object
+// while the API server is unreachable. It returns the latest version, also with an error.
+func Watch[T client.Object](ctx context.Context, c *plugin.Client, f *Watcher[T]) (T, error) {
+	f.latest = f.Object.DeepCopyObject().(T)
 	f.hint = time.After(noStatusWarningDelay)
+
+	err := f.run(ctx, c)
+	return f.latest, err
+}
+
+// run repeats the watch request until the resource finishes or an error is final.
+func (f *Watcher[T]) run(ctx context.Context, c *plugin.Client) error {
+	o := f.Object
 	quiet := false
 	for {
-		done, err := watchOnce(ctx, c, f)
+		done, err := f.watchOnce(ctx, c)
 		var final *plugin.Failure
 		switch {
 		case done:
@@ -77,7 +87,7 @@ func Watch(ctx context.Context, c *plugin.Client, f *Watcher) error {
 }
 
 // watchOnce runs one watch request until the resource finishes or the watch ends.
-func watchOnce(ctx context.Context, c *plugin.Client, f *Watcher) (done bool, err error) {
+func (f *Watcher[T]) watchOnce(ctx context.Context, c *plugin.Client) (done bool, err error) {
 	o := f.Object
 
 	// Start the watch before the first Get, so that no update is missed. Without a resource version, Kubernetes 1.34 waits for
@@ -104,7 +114,7 @@ func watchOnce(ctx context.Context, c *plugin.Client, f *Watcher) (done bool, er
 			return false, ctx.Err()
 		case <-second.C:
 			if f.OnTick != nil {
-				f.OnTick()
+				f.OnTick(f.latest)
 			}
 		case <-f.hint:
 			fmt.Fprintf(c.ErrOut, "no controller has processed this resource yet; run `%s status` to check the controller\n", c.Name)
@@ -115,7 +125,7 @@ func watchOnce(ctx context.Context, c *plugin.Client, f *Watcher) (done bool, er
 			if e.Type == watch.Error {
 				return false, apierrors.FromObject(e.Object)
 			}
-			now, ok := e.Object.(client.Object)
+			now, ok := e.Object.(T)
 			if !ok || now.GetName() != o.GetName() || isOlder(now, o) {
 				continue
 			}
@@ -136,8 +146,9 @@ func isOlder(event, read client.Object) bool {
 }
 
 // handle passes one version to the callback and reports whether the resource has finished.
-func (f *Watcher) handle(o client.Object) bool {
-	p := f.OnUpdate(o)
+func (f *Watcher[T]) handle(o T) bool {
+	f.latest = o.DeepCopyObject().(T)
+	p := f.OnUpdate(f.latest)
 	if p != Unprocessed {
 		f.hint = nil
 	}

@@ -123,9 +123,9 @@ func awaitHalt(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1al
 	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	r, turnedOff, last := progress.NewReporter(c.Out, c.Now), false, x.DeepCopy()
-	err := progress.Watch(ctx, c, &progress.Watcher{Session: s, Object: x, List: &v1alpha1.MooringConfigList{}, OnUpdate: func(o client.Object) progress.State {
-		now, ok := o.(*v1alpha1.MooringConfig)
-		if !ok || now.Status.ObservedGeneration < x.Generation || len(now.Status.Conditions) == 0 {
+
+	onUpdate := func(now *v1alpha1.MooringConfig) progress.State {
+		if now.Status.ObservedGeneration < x.Generation || len(now.Status.Conditions) == 0 {
 			return progress.Unprocessed
 		}
 		last = now.DeepCopy()
@@ -135,7 +135,14 @@ func awaitHalt(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1al
 			return progress.Finished
 		}
 		return progress.Running
-	}})
+	}
+
+	_, err := progress.Watch(ctx, c, &progress.Watcher[*v1alpha1.MooringConfig]{
+		Session:  s,
+		Object:   x,
+		List:     &v1alpha1.MooringConfigList{},
+		OnUpdate: onUpdate,
+	})
 	if turnedOff {
 		err = plugin.Failf("the kill switch was turned off before all faults had stopped")
 	}

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/progress"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/reports"
@@ -22,13 +20,8 @@ import (
 func watchExperiment(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1alpha1.ChaosExperiment, want ...v1alpha1.ExperimentPhase) error {
 	above, r, bar := progress.WithBar(c)
 	defer bar.Close()
-	last := x.DeepCopy()
-	err := progress.Watch(ctx, above, &progress.Watcher{Session: s, Object: x, List: &v1alpha1.ChaosExperimentList{}, OnTick: func() { bar.Show(experimentProgress(c, last)) }, OnUpdate: func(o client.Object) progress.State {
-		now, ok := o.(*v1alpha1.ChaosExperiment)
-		if !ok {
-			return progress.Running
-		}
-		last = now.DeepCopy()
+
+	onUpdate := func(now *v1alpha1.ChaosExperiment) progress.State {
 		if resources.ExperimentFinished(now) {
 			r.ExpectError(resources.ExperimentError(now, want...))
 		}
@@ -41,7 +34,15 @@ func watchExperiment(ctx context.Context, c *plugin.Client, s *plugin.Session, x
 			return progress.Unprocessed
 		}
 		return progress.Running
-	}})
+	}
+
+	last, err := progress.Watch(ctx, above, &progress.Watcher[*v1alpha1.ChaosExperiment]{
+		Session:  s,
+		Object:   x,
+		List:     &v1alpha1.ChaosExperimentList{},
+		OnUpdate: onUpdate,
+		OnTick:   func(now *v1alpha1.ChaosExperiment) { bar.Show(experimentProgress(c, now)) },
+	})
 	last.DeepCopyInto(x)
 	if err != nil {
 		return progress.StoppedError(c, err, "experiment "+x.Name, fmt.Sprintf("stop it with `%s chaos abort %s -n %s`", c.Name, x.Name, x.Namespace))
@@ -76,16 +77,20 @@ func awaitReport(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1
 	fmt.Fprintln(c.Out, "experiment finished; observing the recovery for 90s before the report is written")
 	waitCtx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	last := x.DeepCopy()
-	err := progress.Watch(waitCtx, c, &progress.Watcher{Session: s, Object: x, List: &v1alpha1.ChaosExperimentList{}, OnUpdate: func(o client.Object) progress.State {
-		if now, ok := o.(*v1alpha1.ChaosExperiment); ok {
-			last = now.DeepCopy()
-		}
-		if last.Status.Report != "" || last.Status.ReportURL != "" {
+
+	onUpdate := func(now *v1alpha1.ChaosExperiment) progress.State {
+		if now.Status.Report != "" || now.Status.ReportURL != "" {
 			return progress.Finished
 		}
 		return progress.Running
-	}})
+	}
+
+	last, err := progress.Watch(waitCtx, c, &progress.Watcher[*v1alpha1.ChaosExperiment]{
+		Session:  s,
+		Object:   x,
+		List:     &v1alpha1.ChaosExperimentList{},
+		OnUpdate: onUpdate,
+	})
 	last.DeepCopyInto(x)
 	if err != nil {
 		fmt.Fprintf(c.ErrOut, "the report is not ready yet: run `%s` later to see the report, or why it is missing\n", show)

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/progress"
@@ -21,13 +20,8 @@ import (
 func watchResize(ctx context.Context, c *plugin.Client, s *plugin.Session, r *v1alpha1.InstanceResize) error {
 	above, p, bar := progress.WithBar(c)
 	defer bar.Close()
-	last := r.DeepCopy()
-	err := progress.Watch(ctx, above, &progress.Watcher{Session: s, Object: r, List: &v1alpha1.InstanceResizeList{}, OnUpdate: func(o client.Object) progress.State {
-		now, ok := o.(*v1alpha1.InstanceResize)
-		if !ok {
-			return progress.Running
-		}
-		last = now.DeepCopy()
+
+	onUpdate := func(now *v1alpha1.InstanceResize) progress.State {
 		if resources.ResizeFinished(now) {
 			p.ExpectError(resources.ResizeError(now))
 		}
@@ -40,7 +34,14 @@ func watchResize(ctx context.Context, c *plugin.Client, s *plugin.Session, r *v1
 			return progress.Unprocessed
 		}
 		return progress.Running
-	}})
+	}
+
+	last, err := progress.Watch(ctx, above, &progress.Watcher[*v1alpha1.InstanceResize]{
+		Session:  s,
+		Object:   r,
+		List:     &v1alpha1.InstanceResizeList{},
+		OnUpdate: onUpdate,
+	})
 	last.DeepCopyInto(r)
 	if err != nil {
 		return progress.StoppedError(c, err, "resize "+r.Name, fmt.Sprintf("roll it back with `%s resize abort %s -n %s`", c.Name, r.Name, r.Namespace))

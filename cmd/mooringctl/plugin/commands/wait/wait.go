@@ -141,17 +141,23 @@ func await(ctx context.Context, c *plugin.Client, s *plugin.Session, n resources
 	if done, why := g.reached(o); done {
 		return o, why
 	}
-	last := o
-	err := progress.Watch(ctx, c, &progress.Watcher{Session: s, Object: o.DeepCopyObject().(client.Object), List: n.List, OnUpdate: func(now client.Object) progress.State {
-		last = now.DeepCopyObject().(client.Object)
-		if done, _ := g.reached(last); done {
+
+	onUpdate := func(now client.Object) progress.State {
+		if done, _ := g.reached(now); done {
 			return progress.Finished
 		}
-		if len(resources.Conditions(last)) == 0 {
+		if len(resources.Conditions(now)) == 0 {
 			return progress.Unprocessed
 		}
 		return progress.Running
-	}})
+	}
+
+	last, err := progress.Watch(ctx, c, &progress.Watcher[client.Object]{
+		Session:  s,
+		Object:   o.DeepCopyObject().(client.Object),
+		List:     n.List,
+		OnUpdate: onUpdate,
+	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = plugin.Timeoutf("--timeout expired before %s %s was %s", n.Title(), o.GetName(), g)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/progress"
@@ -35,13 +34,8 @@ func newWatchCommand(c *plugin.Client) *cobra.Command {
 func watchWorkflow(ctx context.Context, c *plugin.Client, s *plugin.Session, w *v1alpha1.ChaosWorkflow) error {
 	above, r, bar := progress.WithBar(c)
 	defer bar.Close()
-	last := w.DeepCopy()
-	err := progress.Watch(ctx, above, &progress.Watcher{Session: s, Object: w, List: &v1alpha1.ChaosWorkflowList{}, OnUpdate: func(o client.Object) progress.State {
-		now, ok := o.(*v1alpha1.ChaosWorkflow)
-		if !ok {
-			return progress.Running
-		}
-		last = now.DeepCopy()
+
+	onUpdate := func(now *v1alpha1.ChaosWorkflow) progress.State {
 		if now.Status.Phase == "" {
 			return progress.Unprocessed
 		}
@@ -54,7 +48,14 @@ func watchWorkflow(ctx context.Context, c *plugin.Client, s *plugin.Session, w *
 			return progress.Finished
 		}
 		return progress.Running
-	}})
+	}
+
+	last, err := progress.Watch(ctx, above, &progress.Watcher[*v1alpha1.ChaosWorkflow]{
+		Session:  s,
+		Object:   w,
+		List:     &v1alpha1.ChaosWorkflowList{},
+		OnUpdate: onUpdate,
+	})
 	bar.Close()
 	if err != nil {
 		err = progress.StoppedError(c, err, "workflow "+w.Name, fmt.Sprintf("stop it with `%s chaos workflow abort %s -n %s`", c.Name, w.Name, w.Namespace))
