@@ -2,13 +2,11 @@ package chaos
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
@@ -51,27 +49,14 @@ func abort(ctx context.Context, c *plugin.Client, s *plugin.Session, name string
 		fmt.Fprintf(c.Out, "experiment %s has already finished: %s\n", name, x.Status.Phase)
 		return c.PrintObject(s, x)
 	}
-	patch, err := json.Marshal(map[string]any{"spec": map[string]any{"abort": true}})
+
+	kind := resources.Known("experiments")
+	err := resources.RequestAbort(ctx, c, s, kind, x)
 	if err != nil {
-		return fmt.Errorf("encode abort: %w", err)
+		return err
 	}
-	if err := s.Patch(requestCtx, x, client.RawPatch(types.MergePatchType, patch), plugin.Strict()); err != nil {
-		return plugin.WithHint(c.APIError("patch chaosexperiments", err), plugin.ManualStopHint)
-	}
-	now := &v1alpha1.ChaosExperiment{}
-	if err := c.VerifyChange(requestCtx, s, "chaosexperiments", x, now, func() bool { return now.Spec.Abort }); err != nil {
-		return plugin.WithHint(err, plugin.ManualStopHint)
-	}
-	now.DeepCopyInto(x)
-	fmt.Fprintf(c.Out, "abort requested for experiment %s\n", name)
-	err = c.AwaitController(ctx, plugin.AbortTimeout, "chaosexperiments", plugin.ManualStopHint, func(ctx context.Context) (bool, error) {
-		now := &v1alpha1.ChaosExperiment{}
-		if err := s.Get(ctx, key, now); err != nil {
-			return apierrors.IsNotFound(err), err
-		}
-		now.DeepCopyInto(x)
-		return x.Status.ObservedGeneration >= x.Generation, nil
-	})
+
+	err = resources.AwaitAbort(ctx, c, s, kind, x)
 	if err != nil || !watch {
 		return errors.Join(c.PrintObject(s, x), err)
 	}

@@ -3,7 +3,6 @@ package workflow
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
@@ -175,29 +173,15 @@ func newAbortCommand(c *plugin.Client) *cobra.Command {
 				fmt.Fprintf(c.Out, "workflow %s has already finished: %s\n", w.Name, w.Status.Phase)
 				return c.PrintObject(s, w)
 			}
-			patch, err := json.Marshal(map[string]any{"spec": map[string]any{"abort": true}})
+
+			kind := resources.Known("workflows")
+			err = resources.RequestAbort(cmd.Context(), c, s, kind, w)
 			if err != nil {
-				return fmt.Errorf("encode abort: %w", err)
+				return err
 			}
-			requestCtx, cancel := c.WithTimeout(cmd.Context())
-			defer cancel()
-			if err := s.Patch(requestCtx, w, client.RawPatch(types.MergePatchType, patch), plugin.Strict()); err != nil {
-				return plugin.WithHint(c.APIError("patch chaosworkflows", err), plugin.ManualStopHint)
-			}
-			now := &v1alpha1.ChaosWorkflow{}
-			if err := c.VerifyChange(requestCtx, s, "chaosworkflows", w, now, func() bool { return now.Spec.Abort }); err != nil {
-				return plugin.WithHint(err, plugin.ManualStopHint)
-			}
-			fmt.Fprintf(c.Out, "abort requested for workflow %s\n", w.Name)
-			err = c.AwaitController(cmd.Context(), plugin.AbortTimeout, "chaosworkflows", plugin.ManualStopHint, func(ctx context.Context) (bool, error) {
-				again := &v1alpha1.ChaosWorkflow{}
-				if err := s.Get(ctx, client.ObjectKeyFromObject(w), again); err != nil {
-					return apierrors.IsNotFound(err), err
-				}
-				again.DeepCopyInto(now)
-				return now.Status.ObservedGeneration >= now.Generation, nil
-			})
-			return errors.Join(c.PrintObject(s, now), err)
+
+			err = resources.AwaitAbort(cmd.Context(), c, s, kind, w)
+			return errors.Join(c.PrintObject(s, w), err)
 		},
 	}
 }
