@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
 // printActive prints the results of the active probes, if any instance has them enabled.
@@ -17,7 +18,7 @@ func (c *client) printActive(in []*agentpb.Instance) error {
 		return nil
 	}
 	fmt.Fprintln(c.out)
-	t := c.table("INSTANCE", "UP", "ROLE", "READ ONLY", "LAG", "BEHIND", "HEARTBEAT", "PROBES", "NOTE")
+	t := screen.Table(c.out, "INSTANCE", "UP", "ROLE", "READ ONLY", "LAG", "BEHIND", "HEARTBEAT", "PROBES", "NOTE")
 	for _, i := range in {
 		a := i.GetActive()
 		lag, behind, heartbeat := "-", "-", "-"

@@ -158,7 +158,7 @@ func infoOf(k chaos.Kind) kindInfo {
 }
 
 func (c *client) printKinds(all []kindInfo) error {
-	t := c.table("KIND", "FAMILY", "ENDING", "RECOVERABLE", "RESUMABLE", "NEEDS", "TIER", "MAX DURATION", "PARAMETERS")
+	t := screen.Table(c.out, "KIND", "FAMILY", "ENDING", "RECOVERABLE", "RESUMABLE", "NEEDS", "TIER", "MAX DURATION", "PARAMETERS")
 	for _, k := range all {
 		var params []string
 		for _, p := range k.Params {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 )
 
@@ -153,7 +154,7 @@ func (c *client) haltAgents(ctx context.Context, o fleet.Options, agents []strin
 	}
 	// Print failures last, where the user sees them.
 	slices.SortStableFunc(results, func(a, b result) int { return min(1, len(a.Error)) - min(1, len(b.Error)) })
-	t, failed := c.table("AGENT", "ENDED", "ERROR"), 0
+	t, failed := screen.Table(c.out, "AGENT", "ENDED", "ERROR"), 0
 	for _, r := range results {
 		row(t, r.Agent, len(r.Ended), r.Error)
 		failed += min(1, len(r.Error))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -106,7 +107,7 @@ func (c *client) printMemoryDistribution(ctx context.Context, a agentpb.AgentCli
 	if c.format == "json" {
 		return c.json(r)
 	}
-	t := c.table("NUMA NODE", "SHARE OF MEMORY")
+	t := screen.Table(c.out, "NUMA NODE", "SHARE OF MEMORY")
 	for _, node := range slices.Sorted(maps.Keys(r.GetShares())) {
 		row(t, node, fmt.Sprintf("%.1f%%", 100*r.GetShares()[node]))
 	}
@@ -176,7 +177,7 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 				units.Cores(n.RoomMillicores), units.Size(n.RoomBytes), units.Cores(n.StrandedMillicores), units.Size(n.StrandedBytes))
 		}
 		if len(n.Instances) > 0 {
-			t := c.table("  INSTANCE", "ID", "ROLE", "CPU", "MEMORY HERE", "PINNED TO", "DISK")
+			t := screen.Table(c.out, "  INSTANCE", "ID", "ROLE", "CPU", "MEMORY HERE", "PINNED TO", "DISK")
 			for _, i := range n.Instances {
 				row(t, "  "+i.Name, i.ID, i.Role, cpu(i.CPUMillicores), units.Size(i.Bytes), i.place(), i.disk())
 			}

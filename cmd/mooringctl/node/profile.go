@@ -109,7 +109,7 @@ func (c *client) printPool(p *agentpb.Pool) error {
 		by = fmt.Sprintf(", set by NodePool %q", p.GetNodePool())
 	}
 	fmt.Fprintf(c.out, "density class %s%s\n\n", p.GetClass(), by)
-	t := c.table("SCOPE", "RESOURCE", "COMMITTED", "CAPACITY", "SHARE", "BLUE", "YELLOW", "RED", "ABOVE")
+	t := screen.Table(c.out, "SCOPE", "RESOURCE", "COMMITTED", "CAPACITY", "SHARE", "BLUE", "YELLOW", "RED", "ABOVE")
 	for _, s := range p.GetPlaces() {
 		where, text, above := "machine", cpu, s.GetLevel()
 		if s.NumaNode != nil {

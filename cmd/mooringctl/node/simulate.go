@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/numa/simulate"
 )
 
@@ -151,7 +152,7 @@ func (c *client) printSimulation(s *simulation) error {
 	fmt.Fprintf(c.out, "%d machines of %d NUMA nodes with %d CPUs and %s; %d days, %d events\n\n",
 		s.Machines, s.Nodes, s.CPUs, units.Size(s.MemoryBytes), s.Days, s.Events)
 	percent := func(share float64) string { return fmt.Sprintf("%.1f%%", 100*share) }
-	t := c.table("STRATEGY", "STRANDED CPU", "STRANDED MEMORY", "REMOTE", "PLACED", "REJECTED", "TURNED AWAY", "RECREATED", "MOVED",
+	t := screen.Table(c.out, "STRATEGY", "STRANDED CPU", "STRANDED MEMORY", "REMOTE", "PLACED", "REJECTED", "TURNED AWAY", "RECREATED", "MOVED",
 		"MOVES/INSTANCE/MONTH")
 	for _, r := range s.Results {
 		row(t, r.Way, percent(r.StrandedCPU), percent(r.StrandedMemory), percent(r.Remote),

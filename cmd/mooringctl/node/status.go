@@ -88,7 +88,7 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 		fmt.Fprintln(c.out, "unresolved:", u)
 	}
 	fmt.Fprintf(c.out, "%d unrecognized listening processes ignored\n\n", s.GetUnknownListeners())
-	t := c.table("NUMA NODE", "CPUS", "MEMORY", "FREE", "DISTANCES")
+	t := screen.Table(c.out, "NUMA NODE", "CPUS", "MEMORY", "FREE", "DISTANCES")
 	for _, n := range s.GetNodes() {
 		row(t, n.GetId(), n.GetCpus(), units.Size(n.GetTotalBytes()), units.Size(n.GetFreeBytes()), strings.Trim(fmt.Sprint(n.GetDistances()), "[]"))
 	}
@@ -170,7 +170,7 @@ func (c *client) instancesCommand() *cobra.Command {
 }
 
 func (c *client) printInstances(in []*agentpb.Instance) error {
-	t := c.table("INSTANCE", "ID", "ENGINE", "PORTS", "CPU", "MEMORY", "IN USE", "NUMA", "LOCAL", "STATEMENTS", "MEAN", "NOTE")
+	t := screen.Table(c.out, "INSTANCE", "ID", "ENGINE", "PORTS", "CPU", "MEMORY", "IN USE", "NUMA", "LOCAL", "STATEMENTS", "MEAN", "NOTE")
 	for _, i := range in {
 		r := i.GetResources()
 		var n uint64
@@ -235,7 +235,7 @@ func (c *client) printDeclared(in []*agentpb.Instance) error {
 		return nil
 	}
 	fmt.Fprintln(c.out)
-	t := c.table("INSTANCE", "POLICY", "CLUSTER", "ROLE", "WANTED", "NOTE")
+	t := screen.Table(c.out, "INSTANCE", "POLICY", "CLUSTER", "ROLE", "WANTED", "NOTE")
 	for _, i := range in {
 		row(t, i.GetName(), i.GetPolicy(), i.GetCluster(), i.GetRole(), i.GetNuma(), placementNote(i))
 	}
@@ -244,7 +244,7 @@ func (c *client) printDeclared(in []*agentpb.Instance) error {
 
 func (c *client) printOperations(in []*agentpb.Instance) error {
 	fmt.Fprintln(c.out)
-	t := c.table("INSTANCE", "OPERATION", "OUTCOME", "COUNT", "MEAN")
+	t := screen.Table(c.out, "INSTANCE", "OPERATION", "OUTCOME", "COUNT", "MEAN")
 	for _, i := range in {
 		for _, o := range i.GetOperations() {
 			outcome := "ok"
@@ -268,7 +268,7 @@ func (c *client) printOperations(in []*agentpb.Instance) error {
 }
 
 func (c *client) printFaults(faults []*agentpb.Fault) error {
-	t := c.table("FAULT", "KIND", "INSTANCE", "PARAMETERS", "PHASE", "STARTED", "ENDS", "HITS", "NOTE")
+	t := screen.Table(c.out, "FAULT", "KIND", "INSTANCE", "PARAMETERS", "PHASE", "STARTED", "ENDS", "HITS", "NOTE")
 	for _, f := range faults {
 		ends := f.GetDeadline().AsTime().Local().Format(time.TimeOnly)
 		if f.GetEnded() != nil {
@@ -317,12 +317,6 @@ func (c *client) doctorCommand() *cobra.Command {
 			})
 		},
 	}
-}
-
-func (c *client) table(head ...string) *tabwriter.Writer {
-	t := tabwriter.NewWriter(c.out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(t, strings.Join(head, "\t"))
-	return t
 }
 
 func row(t *tabwriter.Writer, cells ...any) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
 // tlsNote explains why statement text in TLS connections is incomplete or needs uprobes, or returns "".
@@ -37,7 +38,7 @@ func (c *client) printTLS(in []*agentpb.Instance) error {
 		return nil
 	}
 	fmt.Fprintln(c.out)
-	t := c.table("INSTANCE", "TLS TEXT", "METHOD", "NEEDS UPROBES", "DETAIL")
+	t := screen.Table(c.out, "INSTANCE", "TLS TEXT", "METHOD", "NEEDS UPROBES", "DETAIL")
 	for _, i := range in {
 		x := i.GetTlsText()
 		row(t, i.GetName(), x.GetState(), x.GetMethod(), x.GetNeededBy(), x.GetDetail())

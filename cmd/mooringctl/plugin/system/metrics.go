@@ -16,6 +16,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -118,4 +119,19 @@ func (f Metrics) Value(family string) (float64, bool) {
 		return 0, false
 	}
 	return cmp.Or(m[0].GetGauge().GetValue(), m[0].GetCounter().GetValue(), m[0].GetUntyped().GetValue()), true
+}
+
+// Capabilities returns the results of an agent's capability checks.
+func (m Metrics) Capabilities() []screen.Capability {
+	details := map[string]string{}
+	for _, series := range m["mooring_capability_info"].GetMetric() {
+		details[Label(series, "name")] = Label(series, "detail")
+	}
+
+	var all []screen.Capability
+	for _, series := range m["mooring_capability"].GetMetric() {
+		name := Label(series, "name")
+		all = append(all, screen.Capability{Name: name, OK: series.GetGauge().GetValue() == 1, Detail: details[name]})
+	}
+	return all
 }

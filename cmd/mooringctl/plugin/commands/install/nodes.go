@@ -75,16 +75,7 @@ func nodeCapabilities(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 	if err != nil {
 		return "unknown: " + screen.OneLine(err.Error())
 	}
-	details := map[string]string{}
-	for _, m := range metrics["mooring_capability_info"].GetMetric() {
-		details[system.Label(m, "name")] = system.Label(m, "detail")
-	}
-	var checkup screen.Checkup
-	for _, m := range metrics["mooring_capability"].GetMetric() {
-		name := system.Label(m, "name")
-		checkup.Capabilities = append(checkup.Capabilities,
-			screen.Capability{Name: name, OK: m.GetGauge().GetValue() == 1, Detail: details[name]})
-	}
+	checkup := screen.Checkup{Capabilities: metrics.Capabilities()}
 	doctor := fmt.Sprintf(" (details: %s doctor %s)", c.Name, agent.Spec.NodeName)
 	if len(checkup.Capabilities) == 0 {
 		return "unknown: the agent has not reported its capabilities yet" + doctor

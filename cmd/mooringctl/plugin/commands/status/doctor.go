@@ -110,13 +110,8 @@ func checkAgent(ctx context.Context, c *plugin.Client, s *plugin.Session, p *cor
 	}
 	h.Built, h.Probe = cmp.Or(f.FirstLabel("mooring_build_info", "version"), "?"), cmp.Or(f.FirstLabel("db_probe_mode", "mode"), "?")
 	h.Problems = append(h.Problems, problems(f)...)
-	details := map[string]string{}
-	for _, m := range f["mooring_capability_info"].GetMetric() {
-		details[system.Label(m, "name")] = system.Label(m, "detail")
-	}
-	for _, m := range f["mooring_capability"].GetMetric() {
-		name := system.Label(m, "name")
-		h.Capabilities = append(h.Capabilities, capability{Name: name, OK: m.GetGauge().GetValue() == 1, Detail: details[name]})
+	for _, x := range f.Capabilities() {
+		h.Capabilities = append(h.Capabilities, capability(x))
 	}
 	slices.SortFunc(h.Capabilities, func(a, b capability) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
