@@ -2,11 +2,15 @@
 package reports
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -29,6 +33,22 @@ func Key(format, file string) (string, error) {
 		return "", errors.New("--out requires -o html, -o json or -o junit")
 	}
 	return key, nil
+}
+
+// Load reads the ConfigMap of a report. If that was deleted, the error ends with elsewhere.
+func Load(ctx context.Context, c *plugin.Client, s *plugin.Session, of, configMap, elsewhere string) (map[string][]byte, error) {
+	ctx, cancel := c.WithTimeout(ctx)
+	defer cancel()
+
+	var stored corev1.ConfigMap
+	err := s.Get(ctx, client.ObjectKey{Namespace: s.Namespace, Name: configMap}, &stored)
+	if apierrors.IsNotFound(err) {
+		return nil, plugin.Failf("the report of %s, ConfigMap %q, was deleted%s", of, configMap, elsewhere)
+	}
+	if err != nil {
+		return nil, c.ReadError("get configmaps", s.Namespace, err)
+	}
+	return stored.BinaryData, nil
 }
 
 // Save writes the report stored under key to file, or to standard output if file is empty.

@@ -69,12 +69,15 @@ func Get(ctx context.Context, c *plugin.Client, s *plugin.Session, n Type, name 
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	key := client.ObjectKey{Name: name}
+	scope := ""
 	if !n.ClusterScoped {
 		key.Namespace = s.Namespace
+		scope = c.InNamespace(s)
 	}
+
 	err := s.Get(ctx, key, into)
 	if apierrors.IsNotFound(err) {
-		return plugin.Failf("%w %s %q%s", plugin.ErrNotFound, n.Title(), name, searchScope(c, s, n))
+		return plugin.Failf("%w %s %q%s", plugin.ErrNotFound, n.Title(), name, scope)
 	}
 	if err != nil {
 		return c.APIError("get "+n.Names[0], err)

@@ -6,8 +6,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
@@ -35,23 +33,18 @@ func newAbortCommand(c *plugin.Client) *cobra.Command {
 
 func abort(ctx context.Context, c *plugin.Client, s *plugin.Session, name string, watch bool) error {
 	c.Writing = true
+	kind := resources.Known("experiments")
 	x := &v1alpha1.ChaosExperiment{}
-	key := client.ObjectKey{Namespace: s.Namespace, Name: name}
-	requestCtx, cancel := c.WithTimeout(ctx)
-	defer cancel()
-	if err := s.Get(requestCtx, key, x); err != nil {
-		if apierrors.IsNotFound(err) {
-			return plugin.Failf("%w experiment %q%s", plugin.ErrNotFound, name, c.InNamespace(s))
-		}
-		return plugin.WithHint(c.APIError("get chaosexperiments", err), plugin.ManualStopHint)
+	err := resources.Get(ctx, c, s, kind, name, x)
+	if err != nil {
+		return plugin.WithHint(err, plugin.ManualStopHint)
 	}
 	if resources.ExperimentFinished(x) {
 		fmt.Fprintf(c.Out, "experiment %s has already finished: %s\n", name, x.Status.Phase)
 		return c.PrintObject(s, x)
 	}
 
-	kind := resources.Known("experiments")
-	err := resources.RequestAbort(ctx, c, s, kind, x)
+	err = resources.RequestAbort(ctx, c, s, kind, x)
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/reports"
@@ -87,15 +84,12 @@ func newCompareCommand(c *plugin.Client) *cobra.Command {
 
 // readReport reads the ConfigMap that holds an experiment's report.
 func readReport(ctx context.Context, c *plugin.Client, s *plugin.Session, name string) (map[string][]byte, error) {
-	ctx, cancel := c.WithTimeout(ctx)
-	defer cancel()
 	var x v1alpha1.ChaosExperiment
-	if err := s.Get(ctx, client.ObjectKey{Namespace: s.Namespace, Name: name}, &x); err != nil {
-		if apierrors.IsNotFound(err) {
-			return nil, plugin.Failf("there is no experiment %q%s", name, c.InNamespace(s))
-		}
-		return nil, c.APIError("get chaosexperiments", err)
+	err := resources.Get(ctx, c, s, resources.Known("experiments"), name, &x)
+	if err != nil {
+		return nil, err
 	}
+
 	elsewhere := ""
 	if x.Status.ReportURL != "" {
 		elsewhere = "; the HTML report is at " + screen.OneLine(x.Status.ReportURL)
@@ -114,15 +108,7 @@ func readReport(ctx context.Context, c *plugin.Client, s *plugin.Session, name s
 	default:
 		return nil, plugin.Failf("experiment %q has no report: reports are created 90s after the end, provided that a controller is running and can create a ConfigMap in the namespace", name)
 	}
-	var m corev1.ConfigMap
-	err := s.Get(ctx, client.ObjectKey{Namespace: s.Namespace, Name: x.Status.Report}, &m)
-	switch {
-	case apierrors.IsNotFound(err):
-		return nil, plugin.Failf("the report of experiment %q, ConfigMap %q, was deleted%s", name, x.Status.Report, elsewhere)
-	case err != nil:
-		return nil, c.ReadError("get configmaps", s.Namespace, err)
-	}
-	return m.BinaryData, nil
+	return reports.Load(ctx, c, s, fmt.Sprintf("experiment %q", name), x.Status.Report, elsewhere)
 }
 
 // printReport prints the verdict, the measurements and the recommendations.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -89,15 +88,11 @@ func changeResize(ctx context.Context, c *plugin.Client, name string, change fun
 	if err != nil {
 		return err
 	}
-	requestCtx, cancel := c.WithTimeout(ctx)
-	defer cancel()
+
 	r := &v1alpha1.InstanceResize{}
-	err = s.Get(requestCtx, client.ObjectKey{Namespace: s.Namespace, Name: name}, r)
-	if apierrors.IsNotFound(err) {
-		return plugin.Failf("there is no resize %q%s", name, c.InNamespace(s))
-	}
+	err = resources.Get(ctx, c, s, resources.Known("resizes"), name, r)
 	if err != nil {
-		return c.APIError("get instanceresizes", err)
+		return err
 	}
 	if resources.ResizeFinished(r) {
 		return plugin.Failf("resize %s has already finished: %s", name, r.Status.Phase)
@@ -107,6 +102,10 @@ func changeResize(ctx context.Context, c *plugin.Client, name string, change fun
 	if err != nil {
 		return err
 	}
+
+	requestCtx, cancel := c.WithTimeout(ctx)
+	defer cancel()
+
 	// The optimistic lock prevents overwriting a concurrent approval of another instance.
 	if err := s.Patch(requestCtx, after, client.MergeFromWithOptions(r, client.MergeFromWithOptimisticLock{}), plugin.Strict()); err != nil {
 		return c.APIError("patch instanceresizes", err)

@@ -37,6 +37,7 @@ func TestWaitExitStatus(t *testing.T) {
 		"policy orders --for condition=Applied=false":          {0, "policy orders is Applied=false"},
 		"policy orders --for condition=Applied --timeout 50ms": {3, "before policy orders was Applied"},
 		"experiment ghost":                                     {1, `no experiment "ghost"`},
+		"experiment ghost -A":                                  {1, `no experiment "ghost" in namespace`},
 		"experiment ghost --for delete":                        {0, "ghost is deleted"},
 		"policy orders":                                        {2, "never finishes"},
 		"instance orders-0":                                    {2, "wait for the policy"},

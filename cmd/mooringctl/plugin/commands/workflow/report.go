@@ -7,9 +7,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
@@ -69,17 +66,7 @@ func readReport(ctx context.Context, c *plugin.Client, name string) (map[string]
 	default:
 		return nil, plugin.Failf("workflow %q has no report in a ConfigMap: it is created after the experiment reports, provided that a step started and the controller can create a ConfigMap in the namespace%s", name, elsewhere)
 	}
-	requestCtx, cancel := c.WithTimeout(ctx)
-	defer cancel()
-	var m corev1.ConfigMap
-	err = s.Get(requestCtx, client.ObjectKey{Namespace: s.Namespace, Name: w.Status.Report}, &m)
-	switch {
-	case apierrors.IsNotFound(err):
-		return nil, plugin.Failf("the report of workflow %q, ConfigMap %q, was deleted%s", name, w.Status.Report, elsewhere)
-	case err != nil:
-		return nil, c.ReadError("get configmaps", s.Namespace, err)
-	}
-	return m.BinaryData, nil
+	return reports.Load(ctx, c, s, fmt.Sprintf("workflow %q", name), w.Status.Report, elsewhere)
 }
 
 // printReport prints a row for each step, followed by a row for each of its experiments.

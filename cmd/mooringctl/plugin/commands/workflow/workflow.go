@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
@@ -192,12 +191,8 @@ func getWorkflow(ctx context.Context, c *plugin.Client, name string) (*plugin.Se
 	if err != nil {
 		return nil, nil, err
 	}
-	requestCtx, cancel := c.WithTimeout(ctx)
-	defer cancel()
+
 	w := &v1alpha1.ChaosWorkflow{}
-	err = s.Get(requestCtx, client.ObjectKey{Namespace: s.Namespace, Name: name}, w)
-	if apierrors.IsNotFound(err) {
-		return nil, nil, plugin.Failf("%w workflow %q%s", plugin.ErrNotFound, name, c.InNamespace(s))
-	}
-	return s, w, c.APIError("get chaosworkflows", err)
+	err = resources.Get(ctx, c, s, resources.Known("workflows"), name, w)
+	return s, w, err
 }
