@@ -24,8 +24,7 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 // replica of ledger is broken on purpose, and tidb has a gateway alone.
 func bank() page.Fleet {
 	f := page.Fleet{
-		Namespaces: []page.Namespace{{Name: "core-banking", Instances: 6, Troubled: 1, Faults: 1}, {Name: "shop", Instances: 1}},
-		Agents:     map[string]int{"connected": 3, "connecting": 1},
+		Agents: map[string]int{"connected": 3, "connecting": 1},
 		Machines: []page.Node{
 			{Name: "db-host-1"}, {Name: "db-host-2", Lines: lines(0.93, "red")}, {Name: "db-host-3", Lines: lines(0.7, "blue")}, {Name: "db-host-4", Trouble: "its agent does not answer"},
 		},

@@ -126,11 +126,7 @@ func (f Fleet) filters() g.Node {
 			h.Option(h.Value(""), g.Text("All "+name+"s")),
 			g.Map(all, func(s string) g.Node { return h.Option(g.If(s == chosen, h.Selected()), text(s)) }))
 	}
-	var known []string
-	for _, n := range f.Namespaces {
-		known = append(known, n.Name)
-	}
-	namespace := choice("namespace", f.Namespace, func(i *Instance) string { return i.Namespace }, known...)
+	namespace := choice("namespace", f.Namespace, func(i *Instance) string { return i.Namespace })
 	if f.OneNamespace {
 		namespace = h.Label(g.Text("Namespace "), h.Input(h.Name("namespace"), h.Value(f.Namespace), g.Attr("size", "10")))
 	}

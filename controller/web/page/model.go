@@ -42,11 +42,9 @@ const (
 // Fleet contains the instances that a user may view.
 type Fleet struct {
 	By By
-	// Namespaces lists the namespaces with instances. Namespace and Host are the selected filters; ""
-	// selects all.
-	Namespaces []Namespace
-	Namespace  string
-	Host       string
+	// Namespace and Host are the selected filters; "" selects all.
+	Namespace string
+	Host      string
 	// Instances match the filters and are in display order.
 	Instances []Instance
 	// Restricted is true if namespaces may be missing, because the user may not see them.
@@ -61,12 +59,6 @@ type Fleet struct {
 	request    request
 	filter     filter
 	unfiltered []Instance
-}
-
-// Namespace contains the instance counts of a namespace.
-type Namespace struct {
-	Name                        string
-	Instances, Troubled, Faults int
 }
 
 // Instance is one database server. A list of them answers a query of type Fleet.
