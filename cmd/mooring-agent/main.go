@@ -77,7 +77,11 @@ func root(stdout, stderr io.Writer) *cobra.Command {
 	f := cmd.Flags()
 	f.BoolVar(&check, "check", false, "test every probe, print the node's capabilities and exit")
 	f.BoolVar(&logJSON, "log-json", false, "write logs as JSON lines")
-	cmd.AddCommand(keeperCommand(), loadCommand(), uninstallCommand(&cfg, stderr))
+	cmd.AddCommand(
+		childCommand(keeper.Command+" MARKER", keeper.Main), // rolls back a fault if the agent cannot
+		childCommand(exhaust.Command+" RULE", exhaust.Main), // the load of a resource exhaustion fault
+		uninstallCommand(&cfg, stderr),
+	)
 	return cmd
 }
 
@@ -151,26 +155,14 @@ func poolClasses() string {
 	return strings.Join(names, ", ")
 }
 
-// keeperCommand is the hidden command that runs a watchdog process, which rolls back a fault if the
-// agent cannot.
-func keeperCommand() *cobra.Command {
+// childCommand is a hidden command that the agent starts in a process of its own.
+func childCommand(use string, run func(argument string) error) *cobra.Command {
 	return &cobra.Command{
-		Use:    keeper.Command + " MARKER",
+		Use:    use,
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		PreRun: func(*cobra.Command, []string) { setTimerSlack(kernelTimerSlack) },
-		RunE:   func(_ *cobra.Command, args []string) error { return startup.Failure(keeper.Main(args[0])) },
-	}
-}
-
-// loadCommand is the hidden command that runs the load process of a resource exhaustion fault.
-func loadCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:    exhaust.Command + " RULE",
-		Hidden: true,
-		Args:   cobra.ExactArgs(1),
-		PreRun: func(*cobra.Command, []string) { setTimerSlack(kernelTimerSlack) },
-		RunE:   func(_ *cobra.Command, args []string) error { return startup.Failure(exhaust.Main(args[0])) },
+		RunE:   func(_ *cobra.Command, args []string) error { return startup.Failure(run(args[0])) },
 	}
 }
 
