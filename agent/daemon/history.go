@@ -92,12 +92,7 @@ func historyToPB(h trend.History, since, until time.Time, kubectl bool) *agentpb
 	r := &agentpb.HistoryReply{Instance: sanitizeUTF8(h.ID), Engine: h.Engine, Remembered: timeToPB(h.Points[0].Start)}
 	h.Points = slices.DeleteFunc(h.Points, func(p trend.Summary) bool { return !p.Start.Before(until) })
 	r.Steps = stepsToPB(h.Points, since, until)
-	for i, x := range h.Roles {
-		held := i+1 == len(h.Roles) || h.Roles[i+1].Since.After(since)
-		if held && x.Since.Before(until) {
-			r.Roles = append(r.Roles, roleToPB(x))
-		}
-	}
+	r.Roles = rolesToPB(h.Roles, since, until)
 	// The result is visible to all users who can read the experiment's namespace. Statement text is more
 	// restricted, so findings identify a digest only by its ID.
 	h.Texts = nil
@@ -154,6 +149,17 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 		s.Replication = &agentpb.CountedReplication{Delay: durationpb.New(p.Replication.Delay), Bytes: p.Replication.Bytes}
 	}
 	return s
+}
+
+// rolesToPB converts the roles that an instance had between since and until.
+func rolesToPB(all []trend.RoleStep, since, until time.Time) (roles []*agentpb.RoleStep) {
+	for i, x := range all {
+		held := i+1 == len(all) || all[i+1].Since.After(since)
+		if held && x.Since.Before(until) {
+			roles = append(roles, roleToPB(x))
+		}
+	}
+	return roles
 }
 
 func roleToPB(x trend.RoleStep) *agentpb.RoleStep {
@@ -219,7 +225,7 @@ func (m measurements) Measured(id string, since, until time.Time) []guard.Measur
 	}
 	steps := stepsToPB(h.Points, since, until)
 	m.agent.removeOwnRequests(id, steps)
-	return guard.Steps(&agentpb.HistoryReply{Steps: steps})
+	return guard.Steps(&agentpb.HistoryReply{Steps: steps, Roles: rolesToPB(h.Roles, since, until)})
 }
 
 // removeOwnRequests leaves in the steps only the calls that the agent cannot have sent for a resize.

@@ -143,7 +143,8 @@ func Evaluate(s *crdtypes.GuardStatus, steps []Measured, began, heard, now time.
 			continue
 		}
 		// A lower bound can show that the limit is exceeded, but not that it is met.
-		blind := s.Figure == crdtypes.GuardErrors && steps[i].ErrorsUnknown != "" && !worse(s, x, limit)
+		hidden, why := unknownValue(s, &steps[i])
+		blind := hidden != "" && !worse(s, x, limit)
 		if !silent && !blind && (math.IsNaN(v.Worst) || worse(s, x, v.Worst)) {
 			v.Worst = x
 		}
@@ -161,7 +162,7 @@ func Evaluate(s *crdtypes.GuardStatus, steps []Measured, began, heard, now time.
 				v.Broken = fmt.Sprintf("no statement was answered for %v", out.Round(time.Second))
 			}
 			if blind {
-				v.Broken = fmt.Sprintf("the error rate was unknown for %v: %s", out.Round(time.Second), steps[i].ErrorsUnknown)
+				v.Broken = fmt.Sprintf("%s was unknown for %v: %s", hidden, out.Round(time.Second), why)
 			}
 		}
 	}
@@ -169,6 +170,17 @@ func Evaluate(s *crdtypes.GuardStatus, steps []Measured, began, heard, now time.
 		v.Broken = fmt.Sprintf("no measurements were received for %v", unseen.Round(time.Second))
 	}
 	return v, nil
+}
+
+// unknownValue names the guarded metric if a step has only a lower bound of it, and gives the reason.
+func unknownValue(s *crdtypes.GuardStatus, m *Measured) (metric, why string) {
+	switch {
+	case s.Figure == crdtypes.GuardErrors && m.ErrorsUnknown != "":
+		return "the error rate", m.ErrorsUnknown
+	case s.Figure == crdtypes.GuardReplicationDelay && m.lagUnknown:
+		return "the replication lag", "the replica has stopped replicating, or does not answer the active probe"
+	}
+	return "", ""
 }
 
 // read returns a step's value of the guarded metric. silent means that a busy instance answered no statement.
@@ -189,6 +201,7 @@ func read(s *crdtypes.GuardStatus, m *Measured) (x float64, known, silent bool) 
 		return rate, timed, false
 	case crdtypes.GuardReplicationDelay:
 		x, known = f[Lag]
+		return x, known || m.lagUnknown, false
 	case crdtypes.GuardThrottled:
 		x, known = f[Waiting+"throttled"]
 		if v := f.Interval(); v.Measured() {
@@ -207,7 +220,7 @@ func read(s *crdtypes.GuardStatus, m *Measured) (x float64, known, silent bool) 
 }
 
 // idle reports whether a step lacks a value because there was nothing to measure: the instance had no clients, or it
-// is now a primary and has no lag. A replica that cannot report its lag looks the same.
+// is now a primary and has no lag.
 func idle(s *crdtypes.GuardStatus, m *Measured) bool {
 	switch s.Figure {
 	case crdtypes.GuardReplicationDelay:

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
@@ -16,9 +17,24 @@ const maxSteps = 4096
 func Steps(h *agentpb.HistoryReply) []Measured {
 	var all []Measured
 	for _, s := range h.GetSteps()[:min(maxSteps, len(h.GetSteps()))] {
-		all = append(all, Measured{Start: s.GetStart().AsTime(), Step: stepOf(s, h.GetEngine())})
+		m := Measured{Start: s.GetStart().AsTime(), Step: stepOf(s, h.GetEngine())}
+
+		role := roleAt(h.GetRoles(), m.Start.Add(length(&m)))
+		m.lagUnknown = s.Replication == nil && role != nil && role.GetRole() != state.RolePrimary
+
+		all = append(all, m)
 	}
 	return all
+}
+
+// roleAt returns what the active probe had last found at a time, or nil if it had no result yet.
+func roleAt(roles []*agentpb.RoleStep, at time.Time) *agentpb.RoleStep {
+	for _, role := range slices.Backward(roles) {
+		if !role.GetSince().AsTime().After(at) {
+			return role
+		}
+	}
+	return nil
 }
 
 // stepOf converts an agent's counters to rates, and omits metrics that were not measured.

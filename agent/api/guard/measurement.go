@@ -85,6 +85,8 @@ type Step struct {
 
 	// active is the time of all statements, including the unfinished ones. It is nil unless one has run for long.
 	active *state.TimeSplit
+	// lagUnknown means that the server reported no lag, although the active probe did not find a primary.
+	lagUnknown bool
 }
 
 // End is when the step ended, on the same scale as At.
