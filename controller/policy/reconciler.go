@@ -216,10 +216,7 @@ func (r *Reconciler) describeMember(ctx context.Context, p *v1alpha1.DatabasePol
 		Pod: m.Pod.Name, Node: m.Pod.Spec.NodeName, Container: p.Spec.Container, Cluster: m.Cluster, Role: string(m.Role),
 	}
 	in, lacks := r.inventory.InstanceOf(p, m)
-	row.Health, row.Finding = healthOf(in.Instance)
-	if doubt := r.inventory.ClientDoubt(m.Pod, in.Instance); doubt != nil && row.Health == agentpb.HealthOK {
-		row.Health, row.Finding = agentpb.HealthUnknown, kube.Clip(doubt.Text())
-	}
+	row.Health, row.Finding = healthOf(r.inventory.WithClients(m.Pod, in.Instance))
 	if lacks == nil {
 		row.Container, row.Role = kube.Clip(in.GetContainer()), cmp.Or(row.Role, kube.Clip(inventory.LastReportedRole(in.Instance)))
 		if in.NumaNode != nil {

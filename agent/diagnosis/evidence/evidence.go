@@ -48,15 +48,23 @@ func (l *Log) Add(engine state.Engine, s *period.Step) {
 	}
 	l.latest = cmp.Or(
 		unanswered(s), unmeasured(engine, s), l.failures.add(engine, s), impaired(s), l.delays(s), l.traffic.change(s), l.service(s))
+	// A client that restarts closes its connections too, and returns within seconds.
+	if l.latest.Value == state.VerdictHealthy && l.traffic.left && isLasting(l.end.Sub(l.traffic.since)) {
+		l.latest = ClientsLeft
+	}
+
 	l.doubted += s.Length
 	if l.latest.Value == state.VerdictHealthy {
 		l.doubted = 0
 	}
 }
 
-// Judgment returns what the latest step shows. A doubt is lasting if it has lasted as long as a finding must.
+// isLasting reports whether a doubt has lasted as long as a finding must.
+func isLasting(d time.Duration) bool { return d >= threshold.MinDuration.Time()-trend.Step/10 }
+
+// Judgment returns what the latest step shows.
 func (l *Log) Judgment() trend.Judgment {
-	j := trend.Judgment{Evidence: l.latest, Lasting: l.doubted >= threshold.MinDuration.Time()-trend.Step/10}
+	j := trend.Judgment{Evidence: l.latest, Lasting: isLasting(l.doubted) || l.latest == ClientsLeft}
 	if j.Evidence.Value == state.VerdictHealthy {
 		j.Evidence.Measured = "" // a period has its own figures
 	}
@@ -65,10 +73,11 @@ func (l *Log) Judgment() trend.Judgment {
 
 // At returns what the steps show about a moment after their end.
 func (l *Log) At(now time.Time) state.Verdict {
+	answers := l.latest.Value == state.VerdictHealthy || l.latest == ClientsLeft
 	switch {
 	case l.end.IsZero(), now.Sub(l.end) > trend.MaxGap:
 		return NoData
-	case l.latest.Value == state.VerdictHealthy && now.Sub(l.first) < threshold.FirstVerdict.Time():
+	case answers && now.Sub(l.first) < threshold.FirstVerdict.Time():
 		return tooEarly
 	case l.latest.Value == state.VerdictHealthy && l.traffic.left:
 		v := l.latest

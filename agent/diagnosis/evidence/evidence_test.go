@@ -74,6 +74,7 @@ func TestBasis(t *testing.T) {
 		"a long partition":       {50 * time.Minute, silence, "fewer-calls"},
 		"idle pools":             {70 * time.Minute, silence, "idle"},
 		"clients have left":      {trend.Step, left, "clients-left"},
+		"clients stay away":      {50 * time.Minute, left, "clients-left"},
 		"clients try to return":  {trend.Step, both(left, func(s *step) { s.Activity.Segments = 40 }), "fewer-calls"},
 		"a pause without login":  {30 * time.Second, both(left, noLogin), "clients-left"},
 		"idle without a login":   {2 * time.Minute, both(left, noLogin), "no-traffic"},
@@ -97,7 +98,8 @@ func TestBasis(t *testing.T) {
 			extend(h, 5*time.Minute, calm)
 			v := Present(h, extend(h, c.lasts, c.edit))
 			require.Equal(t, c.want, v.Basis)
-			require.Equal(t, c.want == "served" || c.want == "idle" || c.want == "clients-left", v.Value == state.VerdictHealthy)
+			mayRestart := c.want == "clients-left" && c.lasts < 30*time.Second
+			require.Equal(t, c.want == "served" || c.want == "idle" || mayRestart, v.Value == state.VerdictHealthy)
 			require.Equal(t, v.Value == state.VerdictUnknown, v.Next != "")
 			require.NotRegexp(t, `\d`, v.Reason+v.Next, "figures would change the policy's status in every step")
 		})
@@ -180,6 +182,17 @@ func TestAPeriodKeepsItsLastingDoubts(t *testing.T) {
 		require.Equal(t, want, Period(h, from, to).Basis)
 		require.Equal(t, "served", Present(h, to).Basis)
 		require.NotEqual(t, state.VerdictHealthy, Period(h, from, to.Add(time.Minute)).Value)
+	}
+}
+
+func TestAPeriodInWhichClientsStayedAwayIsUnknown(t *testing.T) {
+	for lasts, want := range map[time.Duration]string{20 * time.Second: state.VerdictHealthy, 30 * time.Second: state.VerdictUnknown} {
+		h := &trend.History{}
+		from := extend(h, 2*time.Minute, calm)
+		extend(h, lasts, left)
+		to := extend(h, time.Minute, calm)
+		require.Equal(t, want, Period(h, from, to).Value)
+		require.Equal(t, BasisServed, Present(h, to).Basis)
 	}
 }
 

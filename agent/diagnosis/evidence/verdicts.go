@@ -11,10 +11,10 @@ import (
 
 // A basis is a label value of a metric, so never rename one. Reasons are stored in statuses, so only Measured has figures.
 
-// The bases of a healthy verdict that the controller reads.
+// The bases that the controller reads.
 const (
 	BasisServed = "served"
-	// BasisClientsLeft replaces the others while clients that have closed their connections are missing.
+	// BasisClientsLeft replaces the bases of health while clients that have closed their connections are missing.
 	BasisClientsLeft = "clients-left"
 )
 
@@ -35,6 +35,11 @@ func measured(v state.Verdict, format string, args ...any) state.Verdict {
 
 // NoData is the verdict about an instance that is not being measured.
 var NoData = unknown("no-data", "the agent has no current measurements of the server", "check that the server and its agent are running")
+
+// ClientsLeft is the verdict about a server that would be healthy if its missing clients were known to have finished.
+var ClientsLeft = unknown(BasisClientsLeft,
+	"clients have closed their connections, and it is unknown whether they have finished or cannot reconnect",
+	"check the clients' errors, and the Services and NetworkPolicies between them and the server")
 
 var (
 	idle     = state.Verdict{Value: state.VerdictHealthy, Basis: "idle", Reason: "the server is idle and answers its probe"}

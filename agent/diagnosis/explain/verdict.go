@@ -14,11 +14,14 @@ import (
 // Evidence follows the steps of an instance, and says what they show about its health apart from findings.
 type Evidence = evidence.Log
 
-// The bases of a healthy verdict with all of the usual clients, and without some that have closed their connections.
+// The bases of a verdict with all of the usual clients, and without some that have closed their connections.
 const (
 	BasisServed      = evidence.BasisServed
 	BasisClientsLeft = evidence.BasisClientsLeft
 )
+
+// ClientsLeft applies until it is known what has become of the clients that have closed their connections.
+var ClientsLeft = evidence.ClientsLeft
 
 // WithProbe corrects a verdict, which can be a step old, with the latest result of the active probe. in is nil if the
 // server is not running.

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -21,8 +22,10 @@ import (
 // To a server, clients that have finished look like clients that cannot reconnect. Only their pods tell them apart.
 
 const (
-	// BasisClientsMissing is the basis of a verdict about clients whose absence is not explained.
+	// BasisClientsMissing is the basis of a verdict about clients that have left, although their pods still run.
 	BasisClientsMissing = "clients-missing"
+	// BasisClientsEnded is the basis of a healthy verdict after the pods of clients have ended.
+	BasisClientsEnded = "clients-ended"
 	// clientWindow is how far back the connections of a server are compared with its present ones.
 	clientWindow = 3 * time.Minute
 	// clientInterval is the polling interval while clients are absent.
@@ -85,27 +88,47 @@ func (inv *Inventory) PodDeleted(pod *corev1.Pod, now time.Time) {
 	}
 }
 
-// ClientDoubt returns the verdict that replaces a server's healthy one while clients are missing, or nil. It sends no
-// request. in can be nil.
-func (inv *Inventory) ClientDoubt(pod *corev1.Pod, in *agentpb.Instance) *agentpb.Verdict {
+// WithClients returns an instance whose verdict includes what has become of its clients. It sends no request. in can
+// be nil, and is not modified.
+func (inv *Inventory) WithClients(pod *corev1.Pod, in *agentpb.Instance) *agentpb.Instance {
 	own := in.GetDiagnosis().GetVerdict()
-	if own.GetValue() != agentpb.VerdictHealthy || in.GetPolicy() == "" {
-		return nil
+	judged := inv.absenceAt(pod, in).judge(own, pod.Namespace)
+	if judged == own {
+		return in
 	}
 
-	doubt := &agentpb.Verdict{
-		Value: agentpb.VerdictUnknown, Basis: BasisClientsMissing,
-		Next: "check the clients' errors, and the Services and NetworkPolicies between them and the server",
+	in = proto.CloneOf(in)
+	in.Diagnosis.Verdict = judged
+	return in
+}
+
+// absenceAt is empty for a server without a policy, whose clients are not checked.
+func (inv *Inventory) absenceAt(pod *corev1.Pod, in *agentpb.Instance) absence {
+	if in.GetPolicy() == "" {
+		return absence{}
 	}
-	switch a := inv.clients.absenceOf(pod.UID); {
-	case len(a.running) > 0:
-		doubt.Reason = "clients no longer connect, although their pods still run: " + a.describe(pod.Namespace)
-	case own.GetBasis() == explain.BasisClientsLeft && (a.foreign || !a.explained):
-		doubt.Reason = "clients have closed their connections, and it is unknown whether they have finished or cannot reconnect"
-	default:
-		return nil
+	return inv.clients.absenceOf(pod.UID)
+}
+
+// judge returns the agent's verdict, unless the pods of the clients show more.
+func (a absence) judge(own *agentpb.Verdict, namespace string) *agentpb.Verdict {
+	left := own.GetBasis() == explain.BasisClientsLeft
+	switch {
+	case len(a.running) > 0 && (left || own.GetValue() == agentpb.VerdictHealthy):
+		return &agentpb.Verdict{
+			Value: agentpb.VerdictUnknown, Basis: BasisClientsMissing,
+			Reason: "clients no longer connect, although their pods still run: " + a.describe(namespace),
+			Next:   explain.ClientsLeft.Next,
+		}
+	case left && a.explained && !a.foreign:
+		return &agentpb.Verdict{
+			Value: agentpb.VerdictHealthy, Basis: BasisClientsEnded,
+			Reason: "the server answers, and the pods of the clients that have left have ended",
+		}
+	case left:
+		return explain.VerdictMessage(explain.ClientsLeft)
 	}
-	return doubt
+	return own
 }
 
 // describe names a pod only to readers of its own namespace.

@@ -35,6 +35,25 @@ func (a *connectedAgent) History(_ context.Context, _ string, r *agentpb.History
 	return reply, nil
 }
 
+// instanceWith has the verdict that an agent gives for a basis.
+func instanceWith(basis string) *agentpb.Instance {
+	verdict := &agentpb.Verdict{Value: agentpb.VerdictHealthy, Basis: basis}
+	if basis == explain.BasisClientsLeft {
+		verdict = explain.VerdictMessage(explain.ClientsLeft)
+	}
+
+	return &agentpb.Instance{Policy: "db/pg", Diagnosis: &agentpb.Diagnosis{Verdict: verdict}}
+}
+
+// doubtAbout returns "" for a healthy instance.
+func doubtAbout(in *agentpb.Instance) string {
+	if in.GetDiagnosis().Health() == agentpb.HealthOK {
+		return ""
+	}
+
+	return in.GetDiagnosis().Summary()
+}
+
 func TestClientsThatAreGoneNeedAnExplanation(t *testing.T) {
 	const address, other = "10.0.0.7", "10.0.0.8"
 
@@ -51,10 +70,9 @@ func TestClientsThatAreGoneNeedAnExplanation(t *testing.T) {
 		agent.steps = steps
 		now = now.Add(time.Minute)
 
-		verdict := &agentpb.Verdict{Value: agentpb.VerdictHealthy, Basis: basis}
-		in := &agentpb.Instance{Policy: "db/pg", Diagnosis: &agentpb.Diagnosis{Verdict: verdict}}
+		in := instanceWith(basis)
 		inv.CheckClients(t.Context(), server, in, nil, now)
-		return inv.ClientDoubt(server, in).GetReason()
+		return doubtAbout(inv.WithClients(server, in))
 	}
 
 	require.Empty(t, doubt(explain.BasisServed, address, address))
@@ -91,11 +109,10 @@ func TestAnApplicationThatScalesDownRaisesNoDoubt(t *testing.T) {
 		agent.steps = steps
 		now = now.Add(time.Minute)
 
-		verdict := &agentpb.Verdict{Value: agentpb.VerdictHealthy, Basis: basis}
-		in := &agentpb.Instance{Policy: "db/pg", Diagnosis: &agentpb.Diagnosis{Verdict: verdict}}
+		in := instanceWith(basis)
 		inv.CheckClients(t.Context(), server, in, nil, now)
 
-		return inv.ClientDoubt(server, in).GetReason()
+		return doubtAbout(inv.WithClients(server, in))
 	}
 
 	require.Empty(t, doubt(explain.BasisServed, remaining, removed))

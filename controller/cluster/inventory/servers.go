@@ -30,8 +30,8 @@ type Server struct {
 	// Instance is nil if the agent is unavailable or finds no server.
 	Instance *agentpb.Instance
 	State    State
-	// doubt is the result of ClientDoubt.
-	doubt *agentpb.Verdict
+	// absence is what is known about the clients that have left. It is nil without an instance.
+	absence *absence
 	// link is nil unless the pod's policy or labels make it a gateway.
 	link *GatewayLink
 }
@@ -41,12 +41,12 @@ func (s Server) Gateway() bool {
 	return state.Engine(s.Instance.GetEngine()).Gateway() || s.Instance == nil && s.link != nil
 }
 
-// Doubted corrects the agent's verdict about the present, which cannot tell why clients have left.
-func (s Server) Doubted(v *agentpb.Verdict) *agentpb.Verdict {
-	if s.doubt != nil && v.GetValue() == agentpb.VerdictHealthy {
-		return s.doubt
+// WithClients corrects the agent's verdict about the present, which cannot tell why clients have left.
+func (s Server) WithClients(v *agentpb.Verdict) *agentpb.Verdict {
+	if s.absence == nil {
+		return v
 	}
-	return v
+	return s.absence.judge(v, s.Pod.Namespace)
 }
 
 // Servers lists the servers of a namespace, sorted by name. It also returns all pods of the namespace.
@@ -81,7 +81,7 @@ func (inv *Inventory) Servers(ctx context.Context, namespace string) ([]Server, 
 			if len(found) > 1 {
 				s.Name = s.Pod.Name + "/" + s.Instance.GetContainer()
 			}
-			s.doubt = inv.ClientDoubt(s.Pod, s.Instance)
+			s.absence = new(inv.absenceAt(s.Pod, s.Instance))
 			all = append(all, s)
 		}
 	}

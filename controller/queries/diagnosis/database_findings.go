@@ -98,7 +98,7 @@ func (m *measured) findings(reply *query.Reply, live bool) (all []*agentpb.Findi
 		}
 	}
 	if live {
-		verdict = m.Doubted(verdict)
+		verdict = m.WithClients(verdict)
 	}
 	switch {
 	case m.err != nil, live && m.State.Lost:

@@ -114,7 +114,7 @@ func (p *period) addStates(spec v1alpha1.DiagnosticQuerySpec, all, selected []in
 		x := selected[slices.IndexFunc(selected, func(x inventory.Server) bool { return x.Name == in.Name })]
 		in.Node, in.State = x.Pod.Spec.NodeName, string(x.State.Is)
 		if page := in.Diagnosis.Value.GetExplain(); page != nil && spec.At == nil {
-			page.Verdict = x.Doubted(page.GetVerdict())
+			page.Verdict = x.WithClients(page.GetVerdict())
 		}
 		if in.Error != "" && x.State.Lost {
 			in.Error = x.State.Reason

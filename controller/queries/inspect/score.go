@@ -96,6 +96,7 @@ func eachInstance(observe func(inventory.Member, inventory.Instance) observation
 				all[i] = observed(report.CheckUnknown, "no measurements (%s)", missing.Reason).
 					withRemedy("check the pod and its agent with `kubectl mooring instances`")
 			} else {
+				in.Instance = c.inventory.WithClients(m.Pod, in.Instance)
 				all[i] = observe(m, in)
 			}
 			all[i].pod = m.Pod.Name

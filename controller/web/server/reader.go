@@ -207,10 +207,7 @@ func (r Reader) member(p *v1alpha1.DatabasePolicy, m inventory.Member) page.Inst
 	x.Database, x.Shard = m.Database, m.Shard
 	in, no := r.Inventory.InstanceOf(p, m)
 	if no == nil {
-		addStatus(&x, in.Instance, in.Status.Reply)
-		if doubt := r.Inventory.ClientDoubt(m.Pod, in.Instance); doubt != nil && x.Health == agentpb.HealthOK {
-			x.Health, x.Missing = agentpb.HealthUnknown, doubt.Text()
-		}
+		addStatus(&x, r.Inventory.WithClients(m.Pod, in.Instance), in.Status.Reply)
 		no = policy.CheckPlacement(p, in.Instance, m.Pod)
 	}
 	if no != nil {
