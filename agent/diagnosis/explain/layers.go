@@ -257,6 +257,7 @@ func (m *linked) gatewayFindings(nodes []*linked) []*agentpb.Finding {
 	if behind == 0 || own.Mean()-behind < threshold.GatewayExcess.Time() || !exceeds(own, explained, m.length()) {
 		return nil
 	}
+	slow.Evidence = append(slow.Evidence, wording.UnknownGatewayCause)
 	slow.Until = m.recoveredAt()
 	slow.advise(advice.Reader{}, advice.CheckGateway)
 	return []*agentpb.Finding{m.standingFinding(slow)}

@@ -45,6 +45,19 @@ func TestOneOfSeveralPoolsIsExhausted(t *testing.T) {
 	require.Equal(t, KindPool, kinds(page(h))[0])
 }
 
+func TestAPoolThatIsExhaustedBesideBusyOnesIsNotRuledOut(t *testing.T) {
+	h := history(6, func(p *trend.Summary) {
+		slower(p, 100)
+		p.InFlight = 20
+		p.PoolSize = 50
+	})
+	h.Engine = "pgbouncer"
+	require.Contains(t, page(h).Findings[0].Title, "or for a connection to them")
+
+	l := CompareLayers([]Member{layerMember("a", "postgresql", "q", 2), layerMember("pooler", "pgbouncer", "q", 200, "a")})
+	require.Contains(t, l.Findings[0].Evidence, "the cause is unknown: the gateway's pools are measured together, so one of them may be exhausted")
+}
+
 // layerMember runs one digest 10 times a second. Members are linked by the first letter of their names.
 func layerMember(name, engine, digest string, ms time.Duration, backends ...string) Member {
 	calls := &agentpb.CountedCalls{Calls: 600, Busy: durationpb.New(600 * ms * time.Millisecond)}

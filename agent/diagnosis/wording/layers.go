@@ -82,6 +82,9 @@ func SlowGateway(name string, own, behind time.Duration) (title string, evidence
 		[]string{fmt.Sprintf("mean %s at the gateway, and %s at its slowest backend", units.Duration(own), units.Duration(behind))}
 }
 
+// UnknownGatewayCause completes the evidence of a slow gateway.
+const UnknownGatewayCause = "the cause is unknown: the gateway's pools are measured together, so one of them may be exhausted"
+
 // FanOut words a statement that runs on all shards.
 func FanOut(s *agentpb.LayerStatement, shards int) (title string, evidence []string) {
 	evidence = []string{fmt.Sprintf("%s at the gateway (mean %s), and %s at the data nodes (mean %s)",

@@ -22,7 +22,7 @@ var reasonTitles = map[symptom.Reason]string{
 	symptom.ForCommit:     "commits wait, probably for a synchronous standby or the log writer",
 	symptom.ForLog:        "commits wait for the server's log",
 	symptom.ForPause:      "commands wait while the server is paused or blocked",
-	symptom.ForDataNode:   "statements became slower, and wait for the data nodes",
+	symptom.ForDataNode:   "statements became slower, and wait for the data nodes or for a connection to them",
 	symptom.ForLikelyLock: "statements are waiting, probably on a lock",
 	symptom.ForLockOrDisk: "statements are waiting, and the cause is unknown because disk waits are not fully measured",
 	symptom.ForUnknown:    "statements are delayed inside the server, and the cause is unknown",
