@@ -22,6 +22,8 @@ type Baseline struct {
 	Inherited bool
 
 	steps []*packedStep
+	// references is by digest. It is shared.
+	references map[string]Reference
 }
 
 // NewBaseline keeps the steps before a problem, and its first ones.
@@ -38,6 +40,13 @@ func NewBaseline(points []Summary, onset time.Time) *Baseline {
 		s.Judgment = Judgment{}
 		b.steps = append(b.steps, k.pack(s))
 	}
+	return b
+}
+
+// BaselineAt is like NewBaseline for the points, and also keeps what their digests cost on earlier days.
+func (h *History) BaselineAt(onset time.Time) *Baseline {
+	b := NewBaseline(h.Points, onset)
+	b.references = h.references()
 	return b
 }
 
@@ -64,22 +73,24 @@ func (h *History) Bequest(until time.Time) *Baseline {
 	steps = slices.DeleteFunc(slices.Clone(steps), func(s Summary) bool { return s.End().After(usualUntil) })
 	b := NewBaseline(steps, until)
 	b.Digest = digest
+	b.references = h.references()
 	b.Inherited = true
 	return b
 }
 
 // storedBaseline is stored and sent by its field names.
 type storedBaseline struct {
-	Onset     time.Time
-	Digest    string
-	Inherited bool
-	Steps     []Summary
+	Onset      time.Time
+	Digest     string
+	Inherited  bool
+	Steps      []Summary
+	References map[string]Reference
 }
 
 // Encode returns the baseline for a file, or for another agent.
 func (b *Baseline) Encode() ([]byte, error) {
 	var data bytes.Buffer
-	err := gob.NewEncoder(&data).Encode(storedBaseline{b.Onset, b.Digest, b.Inherited, b.Steps()})
+	err := gob.NewEncoder(&data).Encode(storedBaseline{b.Onset, b.Digest, b.Inherited, b.Steps(), b.references})
 	return data.Bytes(), err
 }
 
@@ -93,5 +104,6 @@ func DecodeBaseline(data []byte) (*Baseline, error) {
 	b := NewBaseline(stored.Steps, stored.Onset)
 	b.Digest = stored.Digest
 	b.Inherited = stored.Inherited
+	b.references = stored.References
 	return b, nil
 }

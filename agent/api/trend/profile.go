@@ -67,13 +67,13 @@ func dayDigestOf(id string, first time.Time, c *Counts) DayDigest {
 	}
 }
 
-// addCounts subtracts if the sign is -1.
-func (d *DayDigest) addCounts(o DayDigest, sign float32) {
-	d.Calls += sign * o.Calls
-	d.TimedCalls += sign * o.TimedCalls
-	d.Rows += sign * o.Rows
-	d.BusySeconds += sign * o.BusySeconds
-	d.CPUSeconds += sign * o.CPUSeconds
+// addCounts adds a multiple of other counts. A factor of -1 subtracts them.
+func (d *DayDigest) addCounts(o DayDigest, factor float32) {
+	d.Calls += factor * o.Calls
+	d.TimedCalls += factor * o.TimedCalls
+	d.Rows += factor * o.Rows
+	d.BusySeconds += factor * o.BusySeconds
+	d.CPUSeconds += factor * o.CPUSeconds
 }
 
 func (d *Day) date() time.Time { return d.From.Truncate(dayLength) }

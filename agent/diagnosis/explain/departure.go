@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -41,7 +42,7 @@ func (d *Departure) add(e *ledger.Entry, f *Finding) {
 		case d.Onset.IsZero(), kept && !d.FromKept, kept == d.FromKept && s.Departed.Before(d.Onset):
 			d.Onset = s.Departed
 			d.FromKept = kept
-			d.Digest = mostDelayed(s.View.Slowdown)
+			d.Digest = cmp.Or(mostDelayed(s.View.Slowdown), mostDelayed(s.Comparison))
 		}
 	}
 }

@@ -64,7 +64,7 @@ func (b *Baselines) update(h *trend.History, d explain.Departure, now time.Time)
 		}
 		k.needed = now
 	case !d.Onset.IsZero():
-		b.keep(h.Key, trend.NewBaseline(h.Points, d.Onset).WithDigest(d.Digest), now)
+		b.keep(h.Key, h.BaselineAt(d.Onset).WithDigest(d.Digest), now)
 	case k == nil:
 	case d.Accepted, d.Returned && !k.isNeeded(now):
 		delete(b.byKey, h.Key)

@@ -26,11 +26,13 @@ type Comparison struct {
 	// Now merges the steps of the run that are in the window. Before is empty if there was no earlier load.
 	Before, Now *Step
 	Norm        *Norm
-	// Late lists the usual statements that have lost time in Now. It is set only for View.Slowdown.
+	// Late lists the usual statements that have lost time in Now. It is set only for View.Slowdown and View.Creep.
 	Late []Delay
 	// Changed is true if only the difference from Norm makes the run a problem. Departed is then the end of Norm's steps.
 	Changed  bool
 	Departed time.Time
+	// Crept is true if the run is compared with an earlier day. Before and Norm are then empty.
+	Crept bool
 }
 
 // normBefore leaves out the step before a run, because the problem may have started within it.

@@ -40,7 +40,7 @@ func (h Harm) Share() float64 { return max(h.Failed, h.Late, h.Missing, h.Expose
 func (c *Comparison) Harm(l Loss) Harm {
 	h := Harm{Failed: Share(l.Failures, WorkRate(c.Now)), Exposed: l.Exposed}
 	// Late work counts in part: by half when it has lost all the time that clients are assumed to tolerate.
-	tolerated := threshold.ToleratedFactor.Value()*c.Before.Total.Mean().Seconds() + threshold.ToleratedDelay.Value()
+	tolerated := threshold.ToleratedFactor.Value()*c.usualMean() + threshold.ToleratedDelay.Value()
 	h.Late = Share(l.Seconds, l.Seconds+tolerated*CallRate(c.Now))
 	// Unless many clients wait or fail, they have only stopped asking.
 	if l.Seconds >= threshold.BusyLoad.Value() || h.Failed >= threshold.AddedShare.Value() {

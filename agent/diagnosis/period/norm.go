@@ -167,9 +167,13 @@ func (n *Norm) learn(first *trend.DigestSummary, from int) *habit {
 		}
 	}
 	job := h.young && h.presence < median && listed.Length < referencePeriod
-	polls := first.Operation == "select" && first.Time.Share(state.WaitAsleep) >= pollingShare
-	if h.mean >= jobCall.Seconds() && (job || polls) {
+	if h.mean >= jobCall.Seconds() && (job || polls(first)) {
 		h.mean = 0
 	}
 	return h
+}
+
+// polls reports whether a query sleeps as one does that waits for work.
+func polls(d *trend.DigestSummary) bool {
+	return d.Operation == "select" && d.Time.Share(state.WaitAsleep) >= pollingShare
 }

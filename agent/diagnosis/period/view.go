@@ -34,6 +34,8 @@ type View struct {
 	StandingDigests  map[string]bool
 	// Slowdown is the latest period in which the usual statements were late, or nil.
 	Slowdown *Comparison
+	// Creep is the last hour if statements wait much longer in it than on an earlier day, or nil.
+	Creep *Comparison
 	// Supplies is the state of everything that can run out.
 	Supplies supply.Report
 
@@ -72,6 +74,7 @@ func NewView(h *trend.History, from, to time.Time) *View {
 	v.Supplies = supply.Check(v.History.Owner.Thresholds, v.Engine, v.Steps, v.First)
 	v.norms = []*Norm{newNorm(v.Steps, lowerQuartile), newNorm(v.Steps, median)}
 	v.Slowdown = v.findSlowdown()
+	v.Creep = v.findCreep()
 	return v
 }
 

@@ -31,7 +31,7 @@ func IsHung(s *period.Step) bool { return s.OldestBlocked >= threshold.ClientHun
 // FindSlowReader finds clients that read their replies slowly, or not at all.
 func FindSlowReader(v *period.View) *Symptom {
 	blocked := func(s *period.Step) float64 { return BlockedShare(s) * s.Load(s.Total.Active()) }
-	s := waitFor(v, Replies, v.Slowdown.Lost(state.WaitClient), func(s *period.Step) bool {
+	s := waitFor(v, Replies, lostTo(state.WaitClient), func(s *period.Step) bool {
 		return IsHung(s) || BlockedShare(s) >= threshold.ClientShare.Value() && blocked(s) >= threshold.AddedLoad.Value()
 	}, func(*period.Step) float64 { return 0 })
 	if s == nil {

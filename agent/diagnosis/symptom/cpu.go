@@ -23,7 +23,7 @@ func lacksCPU(s *period.Step) bool {
 
 // FindCPUWait finds a CPUWait.
 func FindCPUWait(v *period.View) *CPUWait {
-	s := waitFor(v, CPU, v.Slowdown.Lost(state.WaitRunQueue), lacksCPU, func(s *period.Step) float64 {
+	s := waitFor(v, CPU, lostTo(state.WaitRunQueue), lacksCPU, func(s *period.Step) float64 {
 		return max(s.Interval().ThrottledShare(), threshold.HarmWarning.Value())
 	})
 	if s == nil {
@@ -71,8 +71,7 @@ func raiseCPU(s *period.Step) advice.Advice {
 
 // FindBacklog finds requests that wait for the server to read them. They wait behind whatever delays its threads.
 func FindBacklog(v *period.View) *Symptom {
-	c := v.Slowdown
-	lost := c.Lost(state.WaitQueued)
+	c, lost := delayBy(v, lostTo(state.WaitQueued))
 	if !matters(c, lost) {
 		return nil
 	}

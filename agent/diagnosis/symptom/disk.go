@@ -34,6 +34,9 @@ func delegated(c *period.Comparison) float64 {
 	case locktree.Log, locktree.Storage:
 		return sleep
 	case locktree.NoFamily, locktree.Commit:
+		if c.Crept {
+			return 0 // the earlier I/O is unknown
+		}
 		// Any number of sessions can wait for one flush, but only while it lasts.
 		flush := c.Added(func(s *period.Step) float64 { return s.Fsync.Mean().Seconds() })
 		commits := flushesPerCommit * min(flush*period.CallRate(c.Now), sleep*c.Now.Load(c.Now.Fsync.Sum))
@@ -57,7 +60,7 @@ func lacksDisk(s *period.Step) bool {
 
 // FindDiskWait finds a DiskWait.
 func FindDiskWait(v *period.View) *DiskWait {
-	s := waitFor(v, Disk, lostToDisk(v.Slowdown), lacksDisk, func(s *period.Step) float64 {
+	s := waitFor(v, Disk, lostToDisk, lacksDisk, func(s *period.Step) float64 {
 		flush := s.Fsync.Mean()
 		return max(Stalled(s, trend.IO), period.Share(flush, flush+threshold.FsyncCritical.Time()))
 	})
@@ -68,6 +71,10 @@ func FindDiskWait(v *period.View) *DiskWait {
 		return now.Mean().Seconds() >= max(threshold.FsyncFloor.Value(), threshold.SlowFactor.Value()*before.Mean().Seconds())
 	}
 	w := &DiskWait{*s, slower(s.Now.Fsync, s.Before.Fsync), slower(s.Now.Block, s.Before.Block)}
+	if s.Crept { // the earlier latencies are unknown
+		w.SlowFsync = s.Now.Fsync.Mean() >= threshold.FsyncSlow.Time()
+		w.SlowDevice = s.Now.Block.Mean() >= threshold.BlockSlow.Time()
+	}
 	w.Kind, w.Advice = KindIO, advice.CheckDiskOrCache
 	if w.SlowFsync {
 		w.Advice = advice.CheckFsync.Then(advice.CheckVolume)

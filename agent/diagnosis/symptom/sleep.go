@@ -117,8 +117,7 @@ type Sleeping struct {
 
 // FindSleeping finds a Sleeping.
 func FindSleeping(v *period.View) *Sleeping {
-	c := v.Slowdown
-	lost := lostAsleep(c)
+	c, lost := delayBy(v, lostAsleep)
 	if !matters(c, lost) {
 		// A stalled standby is never usual, so it needs no baseline.
 		c = v.Episode(func(s *period.Step) bool {

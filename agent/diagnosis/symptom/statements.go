@@ -57,6 +57,9 @@ func FindDrift(v *period.View) *Drift {
 		return nil
 	}
 	d := drifts[0]
+	if 2*v.Creep.Lost(state.WaitDisk) >= d.Added && v.Creep.Victim(state.WaitDisk).ID == d.Digest {
+		return nil // it is a DiskWait
+	}
 	s := Symptom{
 		Comparison: v.Whole(), Kind: KindHeavy, Subject: d.Digest, Digest: d.Digest, Account: Cost, Holder: byStatement,
 		Load: d.Added, Holds: Shares{CPU: period.Share(d.Added, UsedCores(&v.Window))}, Advice: advice.CheckGrowth,

@@ -112,11 +112,32 @@ func (s *Symptom) findSender(of ...string) {
 	s.SenderOf = of[0]
 }
 
+// lostTime returns the sessions that a comparison loses to one resource. The comparison may be nil.
+type lostTime func(*period.Comparison) float64
+
+func lostTo(class state.WaitClass) lostTime {
+	return func(c *period.Comparison) float64 { return c.Lost(class) }
+}
+
+// delayBy returns the slowdown and its lost sessions, or those of the creep if no slowdown shows much of that wait.
+func delayBy(v *period.View, lost lostTime) (*period.Comparison, float64) {
+	const much = 0.25
+
+	sudden := lost(v.Slowdown)
+	gradual := lost(v.Creep)
+	if !matters(v.Creep, gradual) || sudden >= much*gradual && v.Slowdown.Until.IsZero() {
+		return v.Slowdown, sudden
+	}
+
+	return v.Creep, gradual
+}
+
 // waitFor returns the symptom of a wait for a resource: in the slowdown if statements lose time to it, and otherwise
 // while its own counters show a shortage. pressure estimates the affected share of the work from those counters.
-func waitFor(v *period.View, a Account, lost float64, short period.Condition, pressure period.Metric) *Symptom {
+func waitFor(v *period.View, a Account, wait lostTime, short period.Condition, pressure period.Metric) *Symptom {
 	s := &Symptom{Comparison: v.Episode(short), Account: a}
-	switch slow := v.Slowdown; {
+	slow, lost := delayBy(v, wait)
+	switch {
 	case slow != nil && (matters(slow, lost) || lost > 0 && short(slow.Now)):
 		s.Comparison, s.Loss.Seconds = slow, lost
 	case s.Comparison == nil:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
@@ -112,6 +113,9 @@ func Finding(e *ledger.Entry, texts map[*symptom.Symptom]*Text) (title string, e
 	if harmful && e.Chain == nil && e.Norm.Known() {
 		t.changes(e)
 	}
+	if e.Crept {
+		t.creep(e.Comparison)
+	}
 	if t.digest != "" {
 		t.say(": digest %s", t.digest)
 	}
@@ -126,6 +130,14 @@ func Finding(e *ledger.Entry, texts map[*symptom.Symptom]*Text) (title string, e
 		}
 	}
 	return t.title, evidence
+}
+
+// creep compares the statement that loses the most time with its earlier day.
+func (t *Text) creep(c *period.Comparison) {
+	d := c.Victim(state.WaitClasses()...)
+	earlier, _ := t.view.History.Reference(d.ID)
+	t.fact("the wait has grown over time: digest %s takes %s, and took %s on %s", d.ID,
+		units.Duration(d.Mean()), units.Duration(earlier.Cost.Mean), earlier.Day.UTC().Format(time.DateOnly))
 }
 
 var senderVerbs = map[string]string{
