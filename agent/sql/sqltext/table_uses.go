@@ -191,6 +191,8 @@ func nameTokens(normalized string) (names []string) {
 var (
 	// nestedVerbs can start a statement inside another, such as EXPLAIN, COPY or DECLARE.
 	nestedVerbs = set("select insert update delete replace merge with")
+	// beforeBody precede a statement inside DDL, or one that MariaDB's ANALYZE executes.
+	beforeBody = set("as do instead also atomic begin row analyze")
 	// beforeTarget precede the table that a statement writes.
 	beforeTarget = set("into update insert replace merge")
 	// beforeSubject precede the tables of DDL, and beforeSubjectOn are the objects whose table follows ON.
@@ -213,7 +215,7 @@ func queryStart(tokens []string) int {
 		return len(tokens)
 	}
 	for i, token := range tokens {
-		if token == "select" || nestedVerbs[token] && (starts[verb] != Defines || tokenAt(tokens, i-1) == "as") {
+		if token == "select" || nestedVerbs[token] && (starts[verb] != Defines || beforeBody[tokenAt(tokens, i-1)]) {
 			return i
 		}
 	}
@@ -224,14 +226,26 @@ func statementUses(d Dialect, tokens []string) (uses []TableUse) {
 	verb, query := tokenAt(tokens, 0), queryStart(tokens)
 	uses = queryUses(d, tokens[query:])
 	head := tokens[:query]
+	for i, token := range tokens {
+		// TABLE is short for SELECT * FROM.
+		if token == "table" && (isTableQuery(tokens, i) || !namesSubjects(verb)) {
+			uses = appendUse(uses, tokens, afterOnly(tokens, i+1), Reads)
+		}
+	}
+
+	target := 1
+	if verb == "copy" && tokenAt(tokens, 1) == "binary" {
+		target = 2
+	}
+
 	switch {
 	case verb == "copy" && tokenAt(tokens, 1) == "(":
 	case verb == "import" && tokenAt(tokens, 1) == "into":
 		return appendUse(uses, head, 2, Writes)
 	case verb == "copy" && slices.Contains(head, "from"):
-		return appendUse(uses, head, 1, Writes)
+		return appendUse(uses, head, target, Writes)
 	case verb == "copy", verb == "handler":
-		return appendUse(uses, head, 1, Reads)
+		return appendUse(uses, head, target, Reads)
 	case verb == "load":
 		return append(uses, subjects(head, Writes)...)
 	case verb == "truncate":
@@ -240,13 +254,12 @@ func statementUses(d Dialect, tokens []string) (uses []TableUse) {
 		uses = append(uses, subjects(head, Defines)...)
 		uses = append(uses, schemaUses(d, head)...)
 	}
-	for i, token := range tokens {
-		// TABLE is short for SELECT * FROM.
-		if token == "table" && verb != "show" && (starts[verb] != Defines || tokenAt(tokens, i-1) == "as") {
-			uses = appendUse(uses, tokens, i+1, Reads)
-		}
-	}
 	return uses
+}
+
+// namesSubjects reports whether TABLE in a statement precedes its subject rather than a table that it reads.
+func namesSubjects(verb string) bool {
+	return verb == "show" || verb == "load" || starts[verb] == Defines
 }
 
 // queryUses returns the tables of a statement that reads or writes rows.
@@ -255,18 +268,21 @@ func queryUses(d Dialect, tokens []string) (uses []TableUse) {
 	if slices.Contains(tokens, "returning") {
 		written |= Reads
 	}
-	tables, joined := tablesIn(tokens), joinedTargets(d, tokens)
+	tables := tablesIn(withPlainKeywords(tokens))
+	verb := mainVerb(tokens)
+	joined := verb + joinedTargets(d, tokens[verb:])
+	// depth counts the brackets from the start of the outermost subquery.
 	for i, depth := 0, 0; i < len(tokens); i++ {
-		if tokens[i] == "(" {
+		if tokens[i] == "(" && (depth > 0 || nestedVerbs[tokenAt(tokens, i+1)]) {
 			depth++
 		} else if tokens[i] == ")" {
-			depth--
+			depth = max(0, depth-1)
 		}
-		if !tables[i] || tokenAt(tokens, i-1) == "." {
+		if !tables[i] || tokenAt(tokens, i-1) == "." && tables[i-2] {
 			continue
 		}
 		keyword := i - 1
-		for tableModifiers[tokenAt(tokens, keyword)] {
+		for tableModifiers[tokenAt(tokens, keyword)] || tokenAt(tokens, keyword) == "." {
 			keyword--
 		}
 		does := Reads
@@ -308,7 +324,7 @@ func joinedTargets(d Dialect, tokens []string) int {
 	}
 	switch tokenAt(tokens, 0) {
 	case "update":
-		if list := until("set"); slices.Contains(list, "join") || slices.Contains(list, ",") {
+		if list := until("set"); slices.Contains(list, "join") || slices.Contains(list, "straight_join") || slices.Contains(list, ",") {
 			return len(list)
 		}
 	case "delete":
@@ -326,6 +342,7 @@ func subjects(tokens []string, does Deeds) (uses []TableUse) {
 	object := slices.IndexFunc(tokens, func(t string) bool { return beforeSubjectOn[t] || beforeSubject[t] || t == "(" })
 	followsOn := beforeSubjectOn[tokenAt(tokens, object)]
 	isList := verb != "create" && verb != "alter" && verb != "load" || tokenAt(tokens, 1) == "publication"
+	definesRule := verb == "create" && slices.Contains(tokens[:min(len(tokens), 4)], "rule")
 	expected := false
 	for i, token := range tokens {
 		switch before := tokenAt(tokens, i-1); {
@@ -338,12 +355,12 @@ func subjects(tokens []string, does Deeds) (uses []TableUse) {
 			uses, expected = appendUse(uses, tokens, i, does), false
 		case (verb == "grant" || verb == "revoke") && (token == "to" || token == "from"):
 			return uses
-		case token == "table" && (before == "as" || before == "returns"):
+		case isTableQuery(tokens, i), token == "table" && before == "returns":
 			return uses
 		case token == "on" && followsOn:
 			expected, followsOn = true, false
 		case token == "to":
-			expected = verb == "rename" || before == "rename" && tokenAt(tokens, 1) != "schema"
+			expected = verb == "rename" || before == "rename" && tokenAt(tokens, 1) != "schema" || definesRule
 		case beforeRelative[before+" "+token]:
 			expected = true
 		default:

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"encoding/binary"
 	"fmt"
 	"testing"
 
@@ -93,22 +94,61 @@ func TestEachAccountChangeNamesItsOwnAccount(t *testing.T) {
 	require.Equal(t, "create user ? identified by ?", k.digests.Describe("a", 0, 77).Text)
 }
 
-func TestARuleSeesTheCollectionOfEachLookup(t *testing.T) {
-	document := func(fields string) string { return string(rune(len(fields)+5)) + "\x00\x00\x00" + fields + "\x00" }
-	text := func(name, value string) string {
-		return "\x02" + name + "\x00" + string(rune(len(value)+1)) + "\x00\x00\x00" + value + "\x00"
-	}
-	lookup := func(from string) string {
-		stage := document("\x03$lookup\x00" + document(text("from", from)))
-		return document(text("aggregate", "notes") + "\x04pipeline\x00" + document("\x030\x00"+stage))
-	}
+func bsonDocument(fields string) string {
+	return string(binary.LittleEndian.AppendUint32(nil, uint32(len(fields)+5))) + fields + "\x00"
+}
 
+func bsonText(name, value string) string {
+	return "\x02" + name + "\x00" + string(binary.LittleEndian.AppendUint32(nil, uint32(len(value)+1))) + value + "\x00"
+}
+
+func bsonChild(name, fields string) string { return "\x03" + name + "\x00" + bsonDocument(fields) }
+
+// bsonList returns an array of one document.
+func bsonList(name, fields string) string {
+	return "\x04" + name + "\x00" + bsonDocument(bsonChild("0", fields))
+}
+
+func TestARuleSeesTheCollectionOfEachStage(t *testing.T) {
+	lookup := func(from string) string { return bsonChild("$lookup", bsonText("from", from)) }
+	for name, stage := range map[string]func(collection string) string{
+		"$lookup":    lookup,
+		"$unionWith": func(c string) string { return bsonText("$unionWith", c) },
+		"$out":       func(c string) string { return bsonChild("$out", bsonText("db", "d")+bsonText("coll", c)) },
+		"$merge":     func(c string) string { return bsonChild("$merge", bsonText("into", c)) },
+		"nested": func(c string) string {
+			return bsonChild("$unionWith", bsonText("coll", "b")+bsonList("pipeline", lookup(c)))
+		},
+	} {
+		aggregate := func(collection string) string {
+			return bsonDocument(bsonText("aggregate", "notes") + bsonList("pipeline", stage(collection)))
+		}
+
+		k := newKeepingOf(t, state.MongoDB)
+		k.watch(state.AuditRule{Name: "cards", Tables: []string{"cards"}, Access: allAccess})
+		require.Empty(t, k.overlap("read", aggregate("owners")), name)
+		for range 2 {
+			kept := k.overlap("read", aggregate("cards"), aggregate("owners"))
+			require.Len(t, kept, 1, name)
+			require.Equal(t, record.Names("cards"), kept[0].Rules, name)
+		}
+	}
+}
+
+func TestABulkWriteMatchesOrCountsAGap(t *testing.T) {
+	const command = "\x10bulkWrite\x00\x01\x00\x00\x00"
 	k := newKeepingOf(t, state.MongoDB)
 	k.watch(state.AuditRule{Name: "cards", Tables: []string{"cards"}, Access: allAccess})
-	for range 2 {
-		kept := k.overlap("read", lookup("cards"), lookup("owners"))
-		require.Len(t, kept, 1)
-		require.Equal(t, record.Names("cards"), kept[0].Rules)
+
+	for _, c := range []struct{ fields, want string }{
+		{bsonList("nsInfo", bsonText("ns", "shop.cards")), "write ann cards"},
+		{bsonList("nsInfo", bsonText("ns", "shop.owners")), ""},
+		{bsonText("$db", "admin"), "gap"}, // drivers send the namespaces in a document sequence
+	} {
+		text := bsonDocument(command + c.fields)
+		for range 2 {
+			require.Equal(t, c.want, k.runOnce(2, "write", text), "%q", text)
+		}
 	}
 }
 

@@ -92,6 +92,21 @@ func (k *keeping) run(connection int, operation, text string) string {
 		k.hashes[text] = uint64(1 + len(k.hashes))
 		k.Text(&probe.Text{ID: "a", Hash: k.hashes[text], Text: []byte(text), Prepared: true})
 	}
+	return k.finish(connection, operation, text)
+}
+
+// runOnce is like run for a statement that is not prepared. The kernel sends its text until that is mapped.
+func (k *keeping) runOnce(connection int, operation, text string) string {
+	if k.hashes[text] == 0 {
+		k.hashes[text] = uint64(1 + len(k.hashes))
+	}
+	if _, mapped := k.mapped[k.hashes[text]]; !mapped {
+		k.Text(&probe.Text{ID: "a", Hash: k.hashes[text], Text: []byte(text), Operation: operation, Sender: uint64(connection)})
+	}
+	return k.finish(connection, operation, text)
+}
+
+func (k *keeping) finish(connection int, operation, text string) string {
 	m, mapped := k.mapped[k.hashes[text]]
 	marked := m.holds&digest.HoldsRuleTable != 0
 
