@@ -54,6 +54,13 @@ func SocketAt(root string, pid, fd int) (uint64, error) {
 	return SocketInode(string(link[:length])), nil
 }
 
+// IsUnixSocket reports whether a descriptor is known to be a Unix socket (sockfs_xattr_get in net/socket.c).
+func IsUnixSocket(root string, pid, fd int) bool {
+	var name [32]byte
+	length, err := unix.Getxattr(pathOf(root, pid, "fd/"+strconv.Itoa(fd)), "system.sockprotoname", name[:])
+	return err == nil && strings.HasPrefix(string(name[:length]), "UNIX")
+}
+
 // SocketInode returns the inode number in the link of a socket's descriptor, or 0 for any other link.
 func SocketInode(link string) uint64 {
 	number, ok := strings.CutPrefix(link, "socket:[")

@@ -30,6 +30,7 @@ const (
 	// In tcp_info.
 	unackedAt, roundTripAt, retransmittedAt, deliveredAt = 24, 68, 100, 192
 	lastSentAt, lastReceivedAt                           = 44, 52
+	dataSentAt                                           = 156
 )
 
 // Ends identifies a connection in little memory.
@@ -86,6 +87,7 @@ func parseMessage(m []byte) (Socket, error) {
 		Unacknowledged: wordAt(info, unackedAt),
 		Retransmitted:  wordAt(info, retransmittedAt),
 		Delivered:      wordAt(info, deliveredAt),
+		DataSent:       wordAt(info, dataSentAt),
 	}, nil
 }
 

@@ -39,6 +39,8 @@ type Socket struct {
 	// The rest needs Network.Statistics. Delivered counts acknowledged segments, from Linux 4.18.
 	RoundTrip                                time.Duration
 	Unacknowledged, Retransmitted, Delivered uint32
+	// DataSent counts the segments with data that were sent.
+	DataSent uint32
 	// Silent is the time since data was last sent or received.
 	Silent time.Duration
 }

@@ -102,6 +102,7 @@ func TestSilenceEndsWithDataInEitherDirection(t *testing.T) {
 	var info unix.TCPInfo
 	info.Last_data_sent = 9000
 	info.Last_data_recv = 2000
+	info.Data_segs_out = 7
 	header := unix.NlAttr{Len: unix.NLA_HDRLEN + unix.SizeofTCPInfo, Type: diagInfo}
 	message, err := binary.Append(make([]byte, diagMessageSize), binary.NativeEndian, header)
 	require.NoError(t, err)
@@ -110,6 +111,7 @@ func TestSilenceEndsWithDataInEitherDirection(t *testing.T) {
 	s, err := parseMessage(message)
 	require.NoError(t, err)
 	require.Equal(t, 2*time.Second, s.Silent)
+	require.EqualValues(t, 7, s.DataSent)
 }
 
 func FuzzSockets(f *testing.F) {
