@@ -11,6 +11,8 @@ type Activity struct {
 	// Connection and Client are as in Record. Connection is 0 if Silent is true.
 	Connection uint64
 	Client     netip.AddrPort
+	// Peer replaces Client in system call mode, except if Silent is true.
+	Peer Peer
 	// PID is the process or thread that serves the connection, or 0.
 	PID int
 	// Silent is true if the client has sent nothing since its server is watched. Unreadable is true if its last
@@ -27,7 +29,7 @@ type Activity struct {
 	Operation string
 }
 
-// SeesClients reports whether the probe knows client addresses. If so, a connection without one is a Unix socket.
+// SeesClients reports whether the kernel reports client addresses. If so, a connection without one is a Unix socket.
 func (pr *programs) SeesClients() bool { return !pr.syscalls }
 
 func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Duration, running bool) Activity {
@@ -38,6 +40,7 @@ func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Durat
 	}
 	if sa.syscalls {
 		a.PID = int(key >> 32)
+		a.Peer = sa.peers.ofRequest(peerQuery{slot: c.Slot, key: key, at: time.Duration(c.Started)}, &sa.peerReads)
 	}
 
 	a.Running = running

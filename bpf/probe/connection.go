@@ -6,6 +6,7 @@ const (
 	connListener   = 1 << 2
 	connStream     = 1 << 3
 	connCompressed = 1 << 4
+	connLoginRead  = 1 << 5
 	connUnsynced   = 1 << 9
 	reqOpen        = 1 << 16
 )

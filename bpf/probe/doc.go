@@ -37,6 +37,15 @@
 // A PostgreSQL I/O worker passes its disk sleep to the backend that it wakes, and headers/commit_wait.h recognizes
 // sleep for another thread's flush. Running samples the threads of unfinished statements in /proc.
 //
+// Events in system call mode have no client address. The agent finds it through /proc and sock_diag, and reports it
+// as Peer only if the descriptor is proven not to have been reused (peers.go). The client is unknown:
+//
+//   - if the connection closes before the agent has listed its socket, or the budget of peer_budget.go is spent;
+//   - for the first events of a connection without a SQL login that was read, if another request has followed them;
+//   - for the first events on a Unix socket, except those of a PostgreSQL backend.
+//
+// Records have no trace context in that mode. The hash skips comments, so the agent gets only the first of those texts.
+//
 // # States
 //
 // Each connection has one state (headers/states.h), which decides whether a parser gets its bytes:

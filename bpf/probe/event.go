@@ -99,6 +99,8 @@ type Record struct {
 	Connection uint64
 	// Client is invalid for a local socket and where it is not known.
 	Client netip.AddrPort
+	// Peer replaces Client in system call mode.
+	Peer Peer
 }
 
 // SessionEvent is what happened to a connection.
@@ -131,6 +133,8 @@ type Session struct {
 	Application, Encoding string
 	// Source is the client in a PROXY protocol header that the server has accepted. Client is then the proxy.
 	Source netip.AddrPort
+	// Peer replaces Client in system call mode.
+	Peer Peer
 }
 
 // EventHandler receives the events of ReadEvents from one goroutine. Its methods should return quickly, because
@@ -214,6 +218,9 @@ func (er *eventReader) deliver(ctx context.Context, src source, h EventHandler) 
 			d.dispatch(raw)
 		}
 		d.drainLogouts()
+		if er.syscalls {
+			er.peers.maintain(err != nil)
+		}
 		if errors.Is(err, ringbuf.ErrFlushed) { // package perf returns the same error
 			break
 		}
@@ -352,7 +359,26 @@ func (d *dispatcher) dispatchRecord(id string, raw []byte) {
 		r.Time = d.reader.split(e.Duration, e.Blocked, e.Duration-min(e.Duration, e.Spent.offCPU()), &e.Spent)
 		r.Traceparent, r.Rest, r.Tracked = traceparent(e.Trace[:]), e.Rest != 0, e.Tracked != 0
 	}
+	if d.reader.syscalls {
+		d.addPeer(&r, &e.Head)
+	}
 	d.h.Record(&r)
+}
+
+// addPeer finds the client of a record in system call mode.
+func (d *dispatcher) addPeer(r *Record, head *queryCoreEventHead) {
+	peer, ended := d.reader.peers.statement(queryOf(head))
+	r.Peer = peer
+
+	if ended != nil {
+		ended.ID = r.ID
+		ended.At = r.Ended.Add(-r.Duration)
+		d.h.Session(ended)
+	}
+}
+
+func queryOf(head *queryCoreEventHead) peerQuery {
+	return peerQuery{slot: head.Slot, key: head.Connection, at: time.Duration(head.At)}
 }
 
 // tracePattern is a valid traceparent at the start of a text, perhaps in quotes (W3C Trace Context, 3.2).
@@ -411,6 +437,9 @@ func (d *dispatcher) dispatchSession(id string, raw []byte) {
 	default:
 		return
 	}
+	if d.reader.syscalls && (session.Event == SessionLogin || session.Event == SessionRefused) {
+		session.Peer = d.reader.peers.login(queryOf(&e.Head), session.Event == SessionLogin)
+	}
 	d.h.Session(&session)
 }
 
@@ -424,7 +453,9 @@ func (d *dispatcher) saveHello(e *queryCoreSessionEvent) {
 		x.names[1] = word(prefix(e.Names[:], e.Code))
 	default:
 		x.names, x.source = names(p, e.Names[:], e.Code), d.hellos.take(e.Head.Connection, x.client).source
-		if !d.reader.syscalls {
+		if d.reader.syscalls {
+			d.reader.peers.hello(queryOf(&e.Head))
+		} else {
 			x.application, x.encoding = loginOptions(p, e.Names[:], e.Code)
 		}
 	}
@@ -436,6 +467,9 @@ func (d *dispatcher) drainLogouts() {
 	for {
 		select {
 		case session := <-d.reader.logouts:
+			if d.reader.syscalls {
+				session.Peer = d.reader.peers.logout(session.ID, session.Connection)
+			}
 			d.h.Session(&session)
 		default:
 			return

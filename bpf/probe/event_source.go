@@ -34,7 +34,9 @@ func (er *eventReader) openEvents() (source, error) {
 		if err != nil {
 			return nil, err
 		}
-		return newPerfSource(r), nil
+		events := newPerfSource(r)
+		er.peers.start(events)
+		return events, nil
 	}
 	return openRing(m)
 }

@@ -14,6 +14,9 @@ import (
 // maxRound is how many bytes of events a round takes from buffers that never become empty.
 const maxRound = 1 << 20
 
+// maxAhead is how many events may wait in memory before readAhead stops.
+const maxAhead = 8192
+
 // perfReader is a perf.Reader.
 type perfReader interface {
 	SetDeadline(time.Time)
@@ -62,7 +65,7 @@ func (s *perfSource) round() {
 		complete, wait = s.waiting[n-1].at, 0
 	}
 	err := s.take(wait)
-	slices.SortStableFunc(s.waiting, func(a, b timedEvent) int { return cmp.Compare(a.at, b.at) })
+	s.sortWaiting()
 	n := slices.IndexFunc(s.waiting, func(e timedEvent) bool { return e.at > complete })
 	if failed := err != nil && !errors.Is(err, os.ErrDeadlineExceeded); failed || len(s.waiting) == 0 {
 		n, s.err = -1, err
@@ -71,6 +74,41 @@ func (s *perfSource) round() {
 		n = len(s.waiting)
 	}
 	s.ready, s.waiting = s.waiting[:n], s.waiting[n:]
+}
+
+func (s *perfSource) sortWaiting() {
+	slices.SortStableFunc(s.waiting, func(a, b timedEvent) int { return cmp.Compare(a.at, b.at) })
+}
+
+// readAhead empties the buffers without delivering anything. It reports whether all earlier events are now queued.
+func (s *perfSource) readAhead() bool {
+	failed := s.err != nil && !errors.Is(s.err, os.ErrDeadlineExceeded)
+	if failed || len(s.ready)+len(s.waiting) >= maxAhead {
+		return false
+	}
+
+	err := s.take(0)
+	s.sortWaiting()
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return true
+	}
+
+	if err != nil {
+		s.ready = slices.Concat(s.ready, s.waiting)
+		s.waiting = nil
+		s.err = err
+	}
+	return false
+}
+
+// hasLogin reports whether the start or the result of a login on a connection is queued.
+func (s *perfSource) hasLogin(connection uint64) bool {
+	isLogin := func(e timedEvent) bool {
+		var head queryCoreEventHead
+		fill(&head, e.raw)
+		return head.Kind == eventSession && head.Connection == connection && head.Detail != sessionMoved
+	}
+	return slices.ContainsFunc(s.ready, isLogin) || slices.ContainsFunc(s.waiting, isLogin)
 }
 
 // take moves the events from the buffers to waiting. It waits only for the first.

@@ -25,6 +25,7 @@ type registry struct {
 	counted kernelUse
 
 	trafficBuffer trafficBuffer
+	peers         *peerFinder
 }
 
 // watchedServer is a server that has a slot in the kernel's maps.

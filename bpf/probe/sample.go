@@ -20,6 +20,8 @@ type sampler struct {
 	// silent has the sockets without traffic, by slot.
 	silent  map[uint32]silentSockets
 	overdue overdueReader
+	// peerReads is how many more descriptors the current sample may read for their clients.
+	peerReads int
 }
 
 // Open is the current activity on a server's connections.
@@ -139,6 +141,7 @@ type serverSample struct {
 // sample describes the connections of a scan, and adds the counts of those that it skips. The caller holds sampling.
 func (sa *sampler) sample(minAge time.Duration, scan connectionScan, skipped map[uint32]idleCounts) (Sample, error) {
 	now := monotonic()
+	sa.peerReads = peersPerSample
 	sa.mu.RLock()
 	samples, bySlot := make([]serverSample, 0, len(sa.servers)), make(map[uint32]*serverSample, len(sa.servers))
 	for _, server := range sa.servers {

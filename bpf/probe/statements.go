@@ -150,6 +150,7 @@ func newStatements(m Mode, c Capacity) *Statements {
 		servers:  map[string]*watchedServer{}, ids: map[uint32]string{},
 	}}
 	r, logouts := &s.registry, make(chan Session, maxLogouts)
+	s.peers = newPeerFinder(r)
 	s.counters = counters{registry: r, retired: map[string]uint64{}}
 	s.digestTable, s.preparedTable = digestTable{registry: r}, preparedTable{registry: r}
 	s.templateTable = templateTable{registry: r, readings: map[queryCoreDigestKey]*templateReading{}}
