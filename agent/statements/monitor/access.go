@@ -48,7 +48,7 @@ type accessChecker interface {
 }
 
 func (re *Records) checkLogin(s *probe.Session) {
-	who := re.identity(s.ID, s.Connection, s.Client)
+	who := re.identity(s.ID, s.Connection, s.Client, s.Peer)
 
 	re.access.Login(s.ID, who, s.At)
 	if re.OnLogin != nil {
@@ -63,7 +63,7 @@ func (re *Records) checkStatement(r *probe.Record, known digest.Known) bool {
 	}
 	// Failed statements count, because part of a text or of a DROP can have taken effect.
 	if drops := known.Holds&digest.HoldsDrop != 0; (drops || known.Privileges) && r.Operation != "prepare" {
-		s := re.identity(r.ID, r.Connection, r.Client)
+		s := re.identity(r.ID, r.Connection, r.Client, r.Peer)
 		s.Digest, s.Text = known.Digest, known.Text
 		if r.Error {
 			s.State = "failed"

@@ -156,7 +156,7 @@ func (e events) Record(r *probe.Record) {
 		Ended: r.Ended, Duration: r.Duration, FirstByte: r.FirstByte, Blocked: r.Blocked,
 		RequestBytes: r.RequestBytes, ResponseBytes: r.ResponseBytes, Rows: r.Rows,
 		Statements: max(r.Statements, known.Statements), Settings: tracked.Settings,
-		Connection: r.Connection, Client: r.Client, Digest: known.Digest, Text: known.Text, Privileges: known.Privileges,
+		Connection: r.Connection, Client: r.Client, Peer: r.Peer.Address, Digest: known.Digest, Text: known.Text, Privileges: known.Privileges,
 		Abandoned: r.Abandoned, Traceparent: r.Traceparent, Time: state.TimeSplit(r.Time),
 		Tags: tags, Rules: rules, Tables: known.ShownTables, Drops: known.Holds&digest.HoldsDrop != 0, Change: change,
 		Temporary: temporary,
@@ -199,7 +199,7 @@ func (e events) Session(s *probe.Session) {
 	e.records.Session(&record.Session{
 		ID: s.ID, Kind: kind, Connection: s.Connection, Client: s.Client,
 		User: s.User, Database: s.Database, Code: code, At: s.At,
-		Application: s.Application, Encoding: s.Encoding, Source: s.Source,
+		Application: s.Application, Encoding: s.Encoding, Source: s.Source, Peer: s.Peer.Address,
 	})
 	if kind == record.KindLogin && e.access != nil {
 		e.access.checkLogin(s)

@@ -226,7 +226,7 @@ func (b *ruleBook) take(id string) (events []state.AccessEvent, totals []state.R
 // matchRules returns the rules that a statement matches, and ruleMatch.byClass.
 func (re *Records) matchRules(r *probe.Record, known digest.Known) (record.Names, bool) {
 	m := re.rules.match(r, known, func() (state.Session, string) {
-		return re.identity(r.ID, r.Connection, r.Client), re.recorder.Settings(r.ID, r.Connection, r.Client).Role
+		return re.identity(r.ID, r.Connection, r.Client, r.Peer), re.recorder.Settings(r.ID, r.Connection, r.Client).Role
 	})
 	if m.unchecked {
 		re.recorder.Missed(record.Gap{ID: r.ID, Reason: record.GapCut, Since: r.Ended, Until: r.Ended}, uint64(max(1, r.Calls)))

@@ -145,7 +145,7 @@ func (mo *Monitor) sample(in *state.Instance, all []probe.Activity, running []pr
 // sessionOf describes a connection. texts caches the statements by hash.
 func (mo *Monitor) sessionOf(in *state.Instance, a probe.Activity, class state.WaitClass,
 	texts map[uint64]digest.Known) activity.Session {
-	s := activity.Session{Session: mo.records.identity(in.ID, a.Connection, a.Client), Operation: a.Operation}
+	s := activity.Session{Session: mo.records.identity(in.ID, a.Connection, a.Client, a.Peer), Operation: a.Operation}
 	s.State, s.InFlight, s.Age, s.TransactionAge = state.SessionUnknown, a.Running, a.Age, a.TransactionAge
 	if a.Running && a.Age >= activity.WaitingAfter {
 		s.Class = class
@@ -170,9 +170,13 @@ func (mo *Monitor) sessionOf(in *state.Instance, a probe.Activity, class state.W
 }
 
 // identity returns who is behind a connection.
-func (re *Records) identity(id string, connection uint64, client netip.AddrPort) state.Session {
+func (re *Records) identity(id string, connection uint64, client netip.AddrPort, peer probe.Peer) state.Session {
 	s := re.recorder.Identity(id, connection, client)
-	if s.Client == "" && re.probe.timer.SeesClients() {
+	switch {
+	case s.Client != "":
+	case peer.Address.IsValid():
+		s.Client = peer.Address.String()
+	case peer.Local, re.probe.timer.SeesClients():
 		s.Client = state.ClientLocal
 	}
 	return s

@@ -158,6 +158,8 @@ type Statement struct {
 	Statements                   uint32
 	Connection                   uint64
 	Client                       netip.AddrPort
+	// Peer is the client if the probe has found it in another way. Unlike Client, it does not identify the session.
+	Peer netip.AddrPort
 	// Digest, Text and Privileges come from package digest. Privileges is true if the statement changes
 	// permissions. Class is the class of the whole text. If it is empty, Operation determines the class.
 	Digest, Text, Class string
@@ -192,6 +194,8 @@ type Session struct {
 	Application, Encoding string
 	// Source is the real client if Client is a proxy.
 	Source netip.AddrPort
+	// Peer is as in Statement.
+	Peer netip.AddrPort
 }
 
 // Origin identifies an instance in its records.

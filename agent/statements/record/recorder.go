@@ -198,7 +198,7 @@ func (r *Recorder) Statement(s *Statement) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	who := r.sessionOf(connection{s.ID, s.Connection}, s.Client)
-	who.client = s.Client
+	who.client = cmp.Or(s.Client, s.Peer)
 	if s.Settings != nil {
 		who.Settings = s.Settings.sanitized()
 	}
@@ -263,6 +263,7 @@ func (r *Recorder) Session(s *Session) {
 		return
 	}
 	rec := Record{Time: s.At, Kind: s.Kind, Code: s.Code}
+	who.client = cmp.Or(who.client, s.Peer)
 	who.attribute(&rec)
 	if s.Kind == KindRefused {
 		r.keep(s.ID, &rec)

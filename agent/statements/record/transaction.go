@@ -42,6 +42,9 @@ func (r *Recorder) LongTransaction(id string, number uint64, client netip.AddrPo
 	rec := r.attributed(id, number, client)
 	rec.Time, rec.Kind, rec.DurationSeconds = r.now(), KindTransaction, s.TransactionAge.Seconds()
 	rec.Digest, rec.Statement = s.Digest, s.Text
+	if rec.Client == "" && s.Client != state.ClientLocal {
+		rec.Client = s.Client // see Statement.Peer
+	}
 	r.keep(id, &rec)
 	r.emit(id, rec, false)
 }
