@@ -41,9 +41,10 @@
 // as Peer only if the descriptor is proven not to have been reused (peers.go). The client is unknown:
 //
 //   - if the connection closes before the agent has listed its socket, or the budget of peer_budget.go is spent;
-//   - for the first events of a connection without a SQL login that was read, if another request has followed them;
-//   - for the first events on a Unix socket, except those of a PostgreSQL backend.
+//   - except in a PostgreSQL backend, for the first events on a Unix socket, and for those of a connection without
+//     a readable SQL login if another request has followed them.
 //
+// The PROXY protocol is not read in that mode, so the client is then the proxy.
 // Records have no trace context in that mode. The hash skips comments, so the agent gets only the first of those texts.
 //
 // # States

@@ -128,7 +128,8 @@ func (f *peerFinder) find(q peerQuery, s *peerSocket) Peer {
 // later one, either of these facts shows that it is the socket's own:
 //
 //   - Its last request started before the socket was seen.
-//   - It has a login, the socket was seen after the last login that was delivered, and no other is queued or lost.
+//   - It has a login or is a backend's, the socket was seen after the last login that was delivered, and no other
+//     login is queued or lost.
 func (f *peerFinder) extend(own *serverPeers, key uint64, s *peerSocket, open bool) {
 	if !s.peer.known() {
 		return
@@ -152,9 +153,12 @@ func (f *peerFinder) extend(own *serverPeers, key uint64, s *peerSocket, open bo
 	// The flag is set just before the login's event is sent.
 	reported := c.Flags&connLoginRead != 0 && (c.Operation != operationAuth || c.Phase != phaseRequest)
 
+	// A PostgreSQL backend accepts nothing, and has one client for life.
+	inherited := c.Flags&connServer == 0 && own.server.Protocol == ProtocolPostgres
+
 	var since time.Duration
 	switch {
-	case s.hello != 0 && reported && f.isLastLogin(own, key, s.hello):
+	case s.hello != 0 && (reported || inherited) && f.isLastLogin(own, key, s.hello):
 		since = s.hello
 	case time.Duration(c.Started) <= s.seen:
 		since = time.Duration(c.Started)
@@ -163,7 +167,6 @@ func (f *peerFinder) extend(own *serverPeers, key uint64, s *peerSocket, open bo
 	}
 
 	// Nothing shows that a Unix socket has replied. It must be the one that a new process has inherited.
-	inherited := c.Flags&connServer == 0 && own.server.Protocol == ProtocolPostgres
 	if !s.peer.Local || inherited && s.since-since <= maxPeerLag {
 		s.since = min(s.since, since)
 	}

@@ -157,6 +157,19 @@ func TestPeersOfPostgres(t *testing.T) {
 			return got, []Peer{peerOf(older.Conn())}
 		})
 	})
+
+	t.Run("a login inside unread TLS", func(t *testing.T) {
+		retried(t, func() (got, want []Peer) {
+			c, err := pgconn.Connect(t.Context(), fmt.Sprintf("postgres://postgres@%s/postgres?sslmode=require", db.Address()))
+			require.NoError(t, err)
+			run(t, c, "SELECT 1")
+			run(t, c, "SELECT 2")
+
+			logins, _ := l.deliver(t, 1, 0)
+			require.True(t, logins[0].Unclear)
+			return []Peer{logins[0].Peer}, []Peer{peerOf(c.Conn())}
+		})
+	})
 }
 
 type mysqlSession struct {
