@@ -49,7 +49,7 @@ func digests() family {
 				s.set(slow, float64(in.Statements.Slow), labelValues(&in.Instance, engine)...)
 				for j := range in.Statements.Digests {
 					d := &in.Statements.Digests[j]
-					if s.compact != nil && isSpecialDigest(d.ID) && d.Duration.Count == 0 {
+					if s.compact != nil && state.IsSpecialDigest(d.ID) && d.Duration.Count == 0 {
 						continue
 					}
 					if s.snap.Time.Sub(d.Since) < initialZeroPeriod {
@@ -59,20 +59,11 @@ func digests() family {
 					s.nativeHistogram(duration, &d.Duration, l...)
 					s.set(failed, float64(d.Errors), l...)
 					s.set(rows, float64(d.Rows), l...)
-					if !isSpecialDigest(d.ID) { // a normalized text has no line breaks
+					if !state.IsSpecialDigest(d.ID) { // a normalized text has no line breaks
 						s.set(info, 1, labelValues(&in.Instance, engine, d.ID, d.Operation, sqltext.Shorten(d.Text, maxQueryBytes))...)
 					}
 				}
 			}
 		},
 	}
-}
-
-// isSpecialDigest reports whether a digest is a special one, such as "other", that has no single text.
-func isSpecialDigest(id string) bool {
-	switch id {
-	case state.DigestOther, state.DigestUnsampled, state.DigestTLS, state.DigestNone, state.DigestBatch:
-		return true
-	}
-	return false
 }

@@ -84,7 +84,7 @@ func fairShare(instances []state.InstanceStatus, budget int) int {
 	for i := range instances {
 		if s := instances[i].Statements; s != nil {
 			for j := range s.Digests {
-				if !isSpecialDigest(s.Digests[j].ID) {
+				if !state.IsSpecialDigest(s.Digests[j].ID) {
 					demand[i]++
 				}
 			}
@@ -108,7 +108,7 @@ func (s *selection) update(all []state.Digest, limit int, now time.Time) []state
 	increases := make([]state.Digest, 0, len(all))
 	var special []state.Digest
 	for _, d := range all {
-		if isSpecialDigest(d.ID) {
+		if state.IsSpecialDigest(d.ID) {
 			special = append(special, d)
 			continue
 		}

@@ -133,23 +133,8 @@ func (dt *digestTable) Digests(id string) ([]DigestCounts, error) {
 	return all, nil
 }
 
-// ChangedDigests returns the counters that have changed since its last call, by Watched.ID. For many servers, that
-// is much cheaper than Digests.
-func (dt *digestTable) ChangedDigests() (map[string][]DigestCounts, error) {
-	dt.mu.Lock()
-	defer dt.mu.Unlock()
-	changed := map[string][]DigestCounts{}
-	return changed, kernel.Each(dt.coll.Maps["digests"], func(k queryCoreDigestKey, v *queryCoreDigestValue) {
-		server := dt.servers[dt.ids[k.Slot]]
-		sum := checksum(v)
-		if server != nil && server.checksums[k.Digest] != sum {
-			server.checksums[k.Digest] = sum
-			changed[server.ID] = append(changed[server.ID], dt.digestCounts(k.Digest, v))
-		}
-	})
-}
-
-// ChangedDigestsOf is like ChangedDigests for one server. It also returns what it has read before an error.
+// ChangedDigestsOf returns the counters of a server that have changed since its last call. It also returns what it has
+// read before an error.
 func (dt *digestTable) ChangedDigestsOf(id string) ([]DigestCounts, error) {
 	dt.mu.Lock()
 	defer dt.mu.Unlock()

@@ -47,7 +47,7 @@ type serverCounters struct {
 	histograms *ebpf.Map
 	// digests has the digests for which MapText created a counter.
 	digests map[uint32]bool
-	// checksums identifies the counts that ChangedDigests has returned last, by digest.
+	// checksums identifies the counts that ChangedDigestsOf has returned last, by digest.
 	checksums map[uint32]uint64
 	// lost has the losses that the agent has counted, by reason.
 	lost map[string]uint64

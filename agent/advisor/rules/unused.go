@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
@@ -121,9 +122,7 @@ func unusedEntries(in *Input, r *result, entries []entry) {
 		case in.Access.Since.IsZero():
 			r.lacks(unreadLogins)
 		case !unseen:
-			r.addUnused(e.name, e.remedy, "no login", latest(last, in.Access.Since, in.Access.Listed[e.name]))
+			r.addUnused(e.name, e.remedy, "no login", ordering.Latest(last, in.Access.Since, in.Access.Listed[e.name]))
 		}
 	}
 }
-
-func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 )
 
 const (
@@ -119,7 +120,9 @@ type Observation struct {
 }
 
 // From is the start of the period for which Decide needs measurements.
-func (o *Observation) From(now time.Time) time.Time { return later(o.Since, now.Add(-Lookback)) }
+func (o *Observation) From(now time.Time) time.Time {
+	return ordering.Latest(o.Since, now.Add(-Lookback))
+}
 
 // Action is what a resize does next.
 type Action string
@@ -156,7 +159,7 @@ func Decide(o *Observation, now time.Time) (Decision, error) {
 	// A step that overlaps a fault, or the cache shrink before a memory decrease, is slow for another reason.
 	start := o.FaultEnded
 	if o.Plan.LowersMemory {
-		start = later(start, o.Since)
+		start = ordering.Latest(start, o.Since)
 	}
 	steps := o.Plan.withoutBackgroundBursts(o.Steps)
 	if o.Plan.LowersCPU && o.Plan.Soak == nil {
@@ -170,7 +173,7 @@ func Decide(o *Observation, now time.Time) (Decision, error) {
 	d.Violation = a.Broken
 	timeOnly := !o.Plan.Monitored()
 	if !timeOnly {
-		d.Gap = now.Sub(later(a.Until, o.HistoryStart))
+		d.Gap = now.Sub(ordering.Latest(a.Until, o.HistoryStart))
 	}
 	measured := a.Enough && a.Until.Sub(o.Since) >= d.Duration-maxUnmeasuredEnd
 	switch {
@@ -183,11 +186,4 @@ func Decide(o *Observation, now time.Time) (Decision, error) {
 		d.Action = NextStep
 	}
 	return d, nil
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

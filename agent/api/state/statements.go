@@ -53,6 +53,15 @@ const (
 	DigestBatch = "batch"
 )
 
+// IsSpecialDigest reports whether a digest combines unrelated statements.
+func IsSpecialDigest(id string) bool {
+	switch id {
+	case DigestOther, DigestUnsampled, DigestTLS, DigestNone, DigestBatch:
+		return true
+	}
+	return false
+}
+
 // OperationBatch is the operation of a digest for several statements that were answered together.
 const OperationBatch = "batch"
 

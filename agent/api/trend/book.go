@@ -365,18 +365,6 @@ func (b *Book) SampleBefore(id string, now time.Time) (Sample, bool) {
 	return s.withAllDigests(), true
 }
 
-// LastSeenIn returns the ID of the instance that was seen last in a pod, or "".
-func (b *Book) LastSeenIn(namespace, pod string) (id string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for other, r := range b.rings {
-		if r.Owner.Namespace == namespace && r.Owner.Pod == pod && (id == "" || r.seen.After(b.rings[id].seen)) {
-			id = other
-		}
-	}
-	return id
-}
-
 // Since returns the steps of the last ten minutes that began after t.
 func (b *Book) Since(id string, t time.Time) []Summary { return b.AppendSince(nil, id, t, finePoints) }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 const (
@@ -36,7 +38,7 @@ func (h *History) Drifts(now time.Time) (all []Drift) {
 		d := Drift{Digest: x.ID, Now: dayDigestOf(x.ID, now, &x.Counts).cost(sum.Length), Load: sum.Load(x.Busy)}
 		d.Then, d.Since = h.Cheapest(x.ID, sum.Start)
 		d.Added = d.Load - sum.Rate(x.Timed())*d.Then.Mean.Seconds()
-		if isStatement(x.ID) && d.Then.Mean > 0 && d.Added >= heavySessions && d.lasts(recent) && !h.isDailyPeak(d, now) {
+		if !state.IsSpecialDigest(x.ID) && d.Then.Mean > 0 && d.Added >= heavySessions && d.lasts(recent) && !h.isDailyPeak(d, now) {
 			all = append(all, d)
 		}
 	}

@@ -50,15 +50,6 @@ func profileKey(id string) uint32 {
 
 func hourBit(t time.Time) uint32 { return 1 << t.UTC().Hour() }
 
-// isStatement is false for the digests that combine unrelated statements.
-func isStatement(id string) bool {
-	switch id {
-	case state.DigestOther, state.DigestUnsampled, state.DigestTLS, state.DigestNone, state.DigestBatch:
-		return false
-	}
-	return true
-}
-
 func dayDigestOf(id string, first time.Time, c *Counts) DayDigest {
 	return DayDigest{
 		Key: profileKey(id), First: uint32(first.Unix()),
@@ -131,14 +122,14 @@ func (d *Day) add(s *Summary, hasUnlisted bool) {
 	hour, unnamed := hourBit(s.Start), s.Total.Calls
 	for i := range s.Digests {
 		x := &s.Digests[i]
-		if isStatement(x.ID) {
+		if !state.IsSpecialDigest(x.ID) {
 			more := dayDigestOf(x.ID, s.End(), &x.Counts)
 			if s.Load(x.Active()) >= heavySessions {
 				more.HeavyHours = hour
 			}
 			d.addDigest(more)
 		}
-		if isStatement(x.ID) || x.ID == state.DigestNone || x.ID == state.DigestOther && hasUnlisted {
+		if !state.IsSpecialDigest(x.ID) || x.ID == state.DigestNone || x.ID == state.DigestOther && hasUnlisted {
 			unnamed = less(unnamed, x.Calls)
 		}
 	}

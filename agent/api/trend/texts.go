@@ -59,7 +59,7 @@ func (r *ring) keepTexts(step *Summary, now *Sample) {
 	outdated := false
 	for id := range step.DigestIDs {
 		text := now.digest(id).Text
-		outdated = outdated || isStatement(id) && (r.texts[id] == "" || text != "" && text != r.texts[id])
+		outdated = outdated || !state.IsSpecialDigest(id) && (r.texts[id] == "" || text != "" && text != r.texts[id])
 	}
 	if !outdated {
 		return

@@ -4,6 +4,8 @@ import (
 	"math/bits"
 	"slices"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 const (
@@ -66,7 +68,7 @@ func (h *History) Usual(id string, onset time.Time) (usual Cost, ran bool) {
 
 // IsNew reports whether a digest is known not to have run before an onset, as far back as the history reaches.
 func (h *History) IsNew(id string, onset time.Time) bool {
-	if _, ran := h.Usual(id, onset); ran || !isStatement(id) {
+	if _, ran := h.Usual(id, onset); ran || state.IsSpecialDigest(id) {
 		return false
 	}
 	before := h.beforeOnset(onset)

@@ -84,7 +84,7 @@ func (l *Log) delays(s *period.Step) (v state.Verdict) {
 	}
 	check("median statement", &l.medians, s.P50)
 	// Only digests tell a new report from usual statements that have become slow.
-	if slices.ContainsFunc(s.Digests, func(d trend.DigestSummary) bool { return !period.IsMixed(d.ID) }) {
+	if slices.ContainsFunc(s.Digests, func(d trend.DigestSummary) bool { return !state.IsSpecialDigest(d.ID) }) {
 		l.means.add(s.Total.Mean().Seconds())
 	} else {
 		v = cmp.Or(v, l.slowerAfterSchemaChange(s))

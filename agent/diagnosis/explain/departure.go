@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/ledger"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
@@ -52,7 +53,7 @@ func mostDelayed(c *period.Comparison) string {
 		return ""
 	}
 	d := period.Largest(c.Late, func(d *period.Delay) float64 { return d.Lost.Total().Seconds() })
-	if d.DigestSummary == nil || period.IsMixed(d.ID) {
+	if d.DigestSummary == nil || state.IsSpecialDigest(d.ID) {
 		return ""
 	}
 	return d.ID

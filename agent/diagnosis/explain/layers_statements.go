@@ -98,7 +98,7 @@ func statementsAt(gateways []*linked) []*routed {
 	for _, g := range gateways {
 		for _, d := range g.workload().GetDigests() {
 			// Gateways start and end transactions of their own, so these cannot be attributed.
-			if period.IsMixed(d.GetId()) || d.GetOperation() == "txn" {
+			if state.IsSpecialDigest(d.GetId()) || d.GetOperation() == "txn" {
 				continue
 			}
 			r := byID[d.GetId()]

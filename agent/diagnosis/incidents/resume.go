@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
@@ -111,7 +112,7 @@ func (gap interruption) bridge(findings []explain.Finding, e episodes, measured 
 			f.Severity = explain.Notice
 		case at < 0 || f.Severity < explain.Warning || f.Since.Sub(gap.end) > trend.MaxGap:
 		case gap.active[at].hasNewBlocker(f):
-			f.Since = later(f.Since, gap.end)
+			f.Since = ordering.Latest(f.Since, gap.end)
 		default:
 			in := gap.active[at]
 			f.Since, f.SinceAtLeast = in.Since, in.SinceAtLeast

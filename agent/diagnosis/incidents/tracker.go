@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 )
@@ -55,7 +56,7 @@ func (t *tracker) observe(findings []explain.Finding, rules state.FindingRules, 
 			continue
 		}
 		if f.Silenced {
-			t.silenced[f.Kind] = later(t.silenced[f.Kind], seen)
+			t.silenced[f.Kind] = ordering.Latest(t.silenced[f.Kind], seen)
 		}
 		if f.Severity < explain.Warning {
 			continue
@@ -65,7 +66,7 @@ func (t *tracker) observe(findings []explain.Finding, rules state.FindingRules, 
 		case x == nil:
 			x = &tracked{Finding: state.Finding{Kind: f.Kind, Since: f.Since}, endDelay: endDelay}
 		case !x.Until.IsZero():
-			x = &tracked{Finding: state.Finding{Kind: f.Kind, Since: later(f.Since, x.Until)}, endDelay: recurringEndDelay}
+			x = &tracked{Finding: state.Finding{Kind: f.Kind, Since: ordering.Latest(f.Since, x.Until)}, endDelay: recurringEndDelay}
 		}
 		if f.Severity > x.severity || seen.Sub(x.lastWorst) >= easeDelay {
 			x.severity, x.Severity, x.Title, x.Digest = f.Severity, f.Severity.String(), f.Title, f.Digest
@@ -76,7 +77,7 @@ func (t *tracker) observe(findings []explain.Finding, rules state.FindingRules, 
 			}
 			x.lastWorst = seen
 		}
-		t.byKind[f.Kind], x.lastSeen, leading = x, later(x.lastSeen, seen), cmp.Or(leading, f.Kind)
+		t.byKind[f.Kind], x.lastSeen, leading = x, ordering.Latest(x.lastSeen, seen), cmp.Or(leading, f.Kind)
 	}
 	t.leading = cmp.Or(leading, t.leading)
 	t.markRecovered(findings)
@@ -136,11 +137,4 @@ func (t *tracker) diagnosis(evidence state.Verdict) *state.Diagnosis {
 	d.Verdict = explain.WithFindings(evidence, t.problem(), len(d.Silenced) > 0)
 	d.Verdict.Measured = "" // figures would change the status in every step
 	return d
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

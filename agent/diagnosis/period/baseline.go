@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
 )
@@ -129,7 +130,7 @@ func (c *Comparison) LostAgainstEarlierDays() (sessions float64) {
 	for i := range c.Now.Digests {
 		d := &c.Now.Digests[i]
 		usual, _ := c.View.History.Cheapest(d.ID, c.Since)
-		if IsMixed(d.ID) || usual.Mean == 0 || d.Mean().Seconds() < threshold.SlowFactor.Value()*usual.Mean.Seconds() {
+		if state.IsSpecialDigest(d.ID) || usual.Mean == 0 || d.Mean().Seconds() < threshold.SlowFactor.Value()*usual.Mean.Seconds() {
 			continue
 		}
 		added := (d.Mean() - usual.Mean) * time.Duration(d.Timed())

@@ -55,7 +55,7 @@ func (v *View) Arrivals(at time.Time) []state.Change {
 			}
 			e := state.Change{Time: s.End(), Digest: d.ID}
 			switch {
-			case !near || IsMixed(d.ID) || d.Operation == "ddl":
+			case !near || state.IsSpecialDigest(d.ID) || d.Operation == "ddl":
 			case bulk && bulkSteps[d.ID] == 1 && i > 0:
 				e.Kind, e.Detail = ChangeWrite, fmt.Sprintf("%d rows by digest %s", d.Rows, d.ID)
 				writes = append(writes, e)

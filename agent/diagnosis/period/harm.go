@@ -104,7 +104,7 @@ func (n *Norm) Failures() Metric {
 		added, unlisted := 0.0, s.Rate(s.Total.Errors)
 		for i := range s.Digests {
 			d := &s.Digests[i]
-			if IsMixed(d.ID) {
+			if state.IsSpecialDigest(d.ID) {
 				continue
 			}
 			unlisted -= s.Rate(d.Errors)

@@ -45,7 +45,7 @@ func mixed(s *Step) *trend.DigestSummary {
 	rest := &trend.DigestSummary{Counts: s.Total}
 	load := Waits(s)
 	for i := range s.Digests {
-		if d := &s.Digests[i]; !IsMixed(d.ID) {
+		if d := &s.Digests[i]; !state.IsSpecialDigest(d.ID) {
 			rest.Calls -= min(rest.Calls, d.Timed())
 			rest.Busy -= min(rest.Busy, d.Busy)
 			rest.Unfinished -= d.Unfinished
@@ -70,7 +70,7 @@ func (k *clock) usualWork(s *Step) (all []Delay) {
 		if d.Operation == "insert" { // an import can have the digest of a single row
 			mean *= max(1, Ratio(Ratio(d.Rows, d.Calls), h.rows))
 		}
-		if mean > 0 && !IsMixed(d.ID) {
+		if mean > 0 && !state.IsSpecialDigest(d.ID) {
 			running := float64(countRunning(s, d.ID))
 			all = append(all, Delay{DigestSummary: d, Expected: Seconds(mean * (float64(d.Timed()) + running))})
 		}
@@ -109,7 +109,7 @@ func (k *clock) standIn(s *Step, d *trend.DigestSummary) float64 {
 	mean := k.mean
 	for id, h := range k.allHabits() {
 		gone := s.Digest(id) == nil && len(s.Digests) < trend.StepDigests
-		if gone && !IsMixed(id) && h.presence > k.quantile && 2*h.rate >= s.Rate(d.Calls) {
+		if gone && !state.IsSpecialDigest(id) && h.presence > k.quantile && 2*h.rate >= s.Rate(d.Calls) {
 			awaited, mean = true, max(mean, h.mean)
 		}
 	}
@@ -169,7 +169,7 @@ func (k *clock) lost(s *Step) float64 {
 
 // hasWorsePlan judges each call of a regular statement, however little load it causes.
 func hasWorsePlan(s *Step, d Delay) bool {
-	regular := s.Rate(d.Timed()) >= threshold.RegularRate.Value() && !IsMixed(d.ID)
+	regular := s.Rate(d.Timed()) >= threshold.RegularRate.Value() && !state.IsSpecialDigest(d.ID)
 	return regular && d.exceeds(d.Waits().CPU, threshold.SlowFactor, threshold.SlowExcess.Time())
 }
 

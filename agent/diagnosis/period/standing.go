@@ -45,7 +45,7 @@ func (v *View) isStanding(id string) bool {
 		}
 	}
 	habitual := asleep >= max(serving*2/3, time.Minute) && load < firstLoad+1
-	return !IsMixed(id) && max(float64(prompt), load) < threshold.StandingSessions.Value() && (elected || habitual)
+	return !state.IsSpecialDigest(id) && max(float64(prompt), load) < threshold.StandingSessions.Value() && (elected || habitual)
 }
 
 // isCandidate reports whether a query waits for a session that has done nothing since it ran the same query.
@@ -99,7 +99,7 @@ func removeStanding(s *Step, standing map[string]bool) (sessions int) {
 		}
 	}
 	running := slices.DeleteFunc(slices.Clone(s.Running), func(r state.RunningStatement) bool {
-		if IsMixed(r.Digest) {
+		if state.IsSpecialDigest(r.Digest) {
 			unnamed--
 			return unnamed >= 0
 		}

@@ -130,15 +130,6 @@ func Waiters(s *Step) (n float64) {
 	return n
 }
 
-// IsMixed reports whether a digest combines unrelated statements.
-func IsMixed(id string) bool {
-	switch id {
-	case state.DigestOther, state.DigestUnsampled, state.DigestTLS, state.DigestNone, state.DigestBatch:
-		return true
-	}
-	return false
-}
-
 // Digest returns the activity of a digest, which is zero if the step does not list it.
 func Digest(s *Step, id string) *trend.DigestSummary {
 	if d := s.Digest(id); d != nil {

@@ -71,7 +71,7 @@ func newFailure(c *period.Comparison, kind string, account Account, added float6
 	f.Mostly, f.Advice = 2*most > causes, advice.FixError.With(f.Top)
 	if account != Logins {
 		f.Digest = period.Largest(c.Now.Digests, func(d *trend.DigestSummary) float64 {
-			if period.IsMixed(d.ID) {
+			if state.IsSpecialDigest(d.ID) {
 				return 0
 			}
 			return c.Now.Rate(d.Errors) - c.Before.Rate(period.Digest(c.Before, d.ID).Errors)

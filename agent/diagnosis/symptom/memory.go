@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
@@ -74,7 +75,7 @@ func FindOOMKill(v *period.View) *Symptom {
 	around := period.Merge(v.Steps[max(0, c.Run.From-1) : c.Run.To+1])
 	s.Digest = period.Largest(around.Digests, func(d *trend.DigestSummary) float64 {
 		unfinished := d.Abandoned+d.Errors > 0 || d.Unfinished > 0
-		if !unfinished || period.IsMixed(d.ID) {
+		if !unfinished || state.IsSpecialDigest(d.ID) {
 			return 0
 		}
 		return period.Ratio(d.Active()-d.Waits().Asleep, max(1, d.Calls)) - float64(allocating)

@@ -46,7 +46,7 @@ func loopOf(s *period.Step) (digest string, repeats float64) {
 	for _, t := range s.Templates {
 		for _, step := range t.Steps {
 			n, pipelined := period.Ratio(step.Calls, t.Calls), step.Idle < time.Duration(step.Calls)*minRoundTrip
-			if n > repeats && period.IsCommon(s, t) && !pipelined && !period.IsMixed(step.Digest) &&
+			if n > repeats && period.IsCommon(s, t) && !pipelined && !state.IsSpecialDigest(step.Digest) &&
 				period.Digest(s, step.Digest).Operation != period.TransactionControl {
 				digest, repeats = step.Digest, n
 			}

@@ -29,7 +29,7 @@ func (s Shift) isDistinct() bool {
 	t := s.Waits()
 	works := 2*(t.CPU+t.RunQueue) >= t.Total()
 	grown := s.Growth() >= threshold.ToleratedFactor.Value() && s.Cores >= threshold.WorkLoad.Value()
-	return s.Account == Cost && works && grown && !period.IsMixed(s.ID)
+	return s.Account == Cost && works && grown && !state.IsSpecialDigest(s.ID)
 }
 
 func costOf(s *period.Step, d *trend.DigestSummary) trend.Cost {
@@ -167,7 +167,7 @@ func (w *Work) describeStatements() {
 	w.Advice = w.advise()
 	if w.Account == Calls {
 		w.Kind, w.Holder = KindCalls, byClients
-		if top.Added < w.Load/2 || period.IsMixed(top.ID) {
+		if top.Added < w.Load/2 || state.IsSpecialDigest(top.ID) {
 			w.Digest = ""
 		}
 	}
@@ -201,7 +201,7 @@ func (w *Work) advise() advice.Advice {
 		return advice.LimitCaller.Then(advice.AddCapacity)
 	case countOf(w.Now.Codes, redisBusy) > 0:
 		return advice.FixError.With(redisBusy)
-	case period.IsMixed(w.Digest):
+	case state.IsSpecialDigest(w.Digest):
 		return advice.FindStatement
 	case w.MoreRows:
 		return advice.CheckRowsRequested

@@ -31,7 +31,7 @@ func Work(t *Text, w *symptom.Work) {
 		t.say("calls of one statement rose to %s", units.Rate(top.Now.Rate))
 	case w.Account == symptom.Calls:
 		t.say("calls of one statement rose from %s to %s", units.Rate(top.Usual.Rate), units.Rate(top.Now.Rate))
-	case period.IsMixed(top.ID):
+	case state.IsSpecialDigest(top.ID):
 		t.say("a heavy statement whose text is unknown %s", occupies(w))
 	case w.MoreRows:
 		t.say("a statement became %sx more expensive, returns more rows or larger values, and %s", units.Digits(top.Growth()), occupies(w))

@@ -46,7 +46,7 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 	t.standby(&s.Symptom)
 	asleep := []state.WaitClass{state.WaitAsleep, state.WaitUnattributed}
 	// A combined digest can contain the cause as well, so it says nothing next to one.
-	if d := victim(s.Comparison, asleep...); d != nil && !period.IsMixed(d.ID) {
+	if d := victim(s.Comparison, asleep...); d != nil && !state.IsSpecialDigest(d.ID) {
 		t.shared = []string{"waiting the most: " + t.digestWithText(d.ID)}
 	}
 	if s.NewHolder {

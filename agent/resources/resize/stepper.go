@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/node/host"
@@ -94,7 +95,7 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 	case forward && now.Sub(r.trackedSince) > within+r.soak():
 		sp.startRollback(r, fmt.Sprintf("the resize did not finish within %v (%s)", within, r.Step))
 		return true
-	case err == nil && in.Err != "" && !forward && now.Sub(latest(r.Since, r.trackedSince)) > rollbackTimeout:
+	case err == nil && in.Err != "" && !forward && now.Sub(ordering.Latest(r.Since, r.trackedSince)) > rollbackTimeout:
 		sp.finish(r, crdtypes.TargetFailed, fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, host.DescribeSize(r.Original()), in.Err))
 		return false
 	case err != nil || in.Err != "":
@@ -335,11 +336,4 @@ func (sp *stepper) finish(r *Operation, how crdtypes.ResizeState, message string
 	sp.operations.trySave(r)
 	_, _ = sp.capacity.Reserve(r.Instance, cgroup.Size{}, 0, capacity.ReserveOptions{}) // if the instance is gone, the reservation expires
 	sp.log.Info("resize finished", "component", "agent", "uid", r.UID, "instance", r.Instance, "phase", string(how), "reason", message)
-}
-
-func latest(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -95,10 +95,7 @@ func (g Gap) Description(members int) string {
 
 func listed(names []string) string {
 	const maxListed = 8
-	if len(names) <= maxListed {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
+	return units.Abbreviate(names, maxListed)
 }
 
 // AddSummary introduces the additions.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 )
 
 // belowShare reports whether an instance has less than an equal share of the node's digests. Others can use that
@@ -115,19 +117,9 @@ func (in *instance) idle(now time.Time, after time.Duration, n int) []*entry {
 		}
 	}
 	slices.SortFunc(out, func(a, b *entry) int {
-		return cmp.Or(compareBool(a.shown, b.shown), a.active.Compare(b.active), cmp.Compare(a.number, b.number))
+		return cmp.Or(ordering.TrueFirst(!a.shown, !b.shown), a.active.Compare(b.active), cmp.Compare(a.number, b.number))
 	})
 	return out[:min(n, len(out))]
-}
-
-func compareBool(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
 }
 
 // trim evicts the digests of an instance that has turned them off.
@@ -145,7 +137,7 @@ func (t *Table) evict(in *instance, n int) error {
 		all = append(all, e)
 	}
 	slices.SortFunc(all, func(a, b *entry) int {
-		return cmp.Or(compareBool(a.shown, b.shown), a.active.Compare(b.active), cmp.Compare(a.number, b.number))
+		return cmp.Or(ordering.TrueFirst(!a.shown, !b.shown), a.active.Compare(b.active), cmp.Compare(a.number, b.number))
 	})
 	for _, e := range all[:min(n, len(all))] {
 		if err := t.drop(in, e); err != nil {

@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/apimachinery/pkg/version"
+
+	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // serverVersion is the first request of every command, so it also finds connection problems.
@@ -109,10 +111,7 @@ func (c *Cluster) allowed(ctx context.Context, attributes authorizationv1.Resour
 // abbreviate joins the first items of a list.
 func abbreviate(items []string) string {
 	const limit = 5
-	if len(items) > limit {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
-	}
-	return strings.Join(items, ", ")
+	return units.Abbreviate(items, limit)
 }
 
 // checkKinds rejects components whose API the cluster does not serve.

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/policy"
@@ -54,21 +55,13 @@ func addFindings(d *query.Database, members []*measured, reply *query.Reply) {
 	}
 	// A comparison says more about a member than its own findings do.
 	slices.SortStableFunc(d.Findings, func(a, b query.MemberFinding) int {
-		first := func(is func(*agentpb.Finding) bool) int { return trueFirst(is(a.Finding.Value), is(b.Finding.Value)) }
+		first := func(is func(*agentpb.Finding) bool) int {
+			return ordering.TrueFirst(is(a.Finding.Value), is(b.Finding.Value))
+		}
 		return cmp.Or(first(d.Counts), first(func(f *agentpb.Finding) bool { return f.GetKind() == policy.KindMemberDown }),
-			trueFirst(isCause(a), isCause(b)), query.CompareHealth(health[a.Member], health[b.Member]), first(explain.ComparesShards))
+			ordering.TrueFirst(isCause(a), isCause(b)), query.CompareHealth(health[a.Member], health[b.Member]), first(explain.ComparesShards))
 	})
 	d.Findings = d.Findings[:min(len(d.Findings), maxDatabaseFindings)]
-}
-
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
 }
 
 // findings returns those in the reply, or else those in the agent's status, and the member's health apart from them.

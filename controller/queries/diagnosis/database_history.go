@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -75,7 +76,7 @@ func (p *period) addChanges(d *query.Database, members []*measured, reply *query
 	}
 	// A migration on every shard must not displace a failover.
 	slices.SortStableFunc(d.Changes, func(a, b query.Change) int {
-		return cmp.Or(trueFirst(a.Kind == query.ChangeFailover, b.Kind == query.ChangeFailover), b.Time.Compare(a.Time))
+		return cmp.Or(ordering.TrueFirst(a.Kind == query.ChangeFailover, b.Kind == query.ChangeFailover), b.Time.Compare(a.Time))
 	})
 	d.Changes = d.Changes[:min(len(d.Changes), maxChanges)]
 	slices.SortStableFunc(d.Changes, func(a, b query.Change) int { return a.Time.Compare(b.Time) })
@@ -112,7 +113,7 @@ func (s Service) addIncidents(ctx context.Context, namespace string, spec v1alph
 	}
 	slices.SortStableFunc(all, func(a, b query.MemberFinding) int {
 		x, y := a.Finding.Value, b.Finding.Value
-		return cmp.Or(trueFirst(x.GetUntil() == nil, y.GetUntil() == nil), y.GetSince().AsTime().Compare(x.GetSince().AsTime()))
+		return cmp.Or(ordering.TrueFirst(x.GetUntil() == nil, y.GetUntil() == nil), y.GetSince().AsTime().Compare(x.GetSince().AsTime()))
 	})
 	d.Incidents = all[:min(len(all), maxIncidents)]
 }

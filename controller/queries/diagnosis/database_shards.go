@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/policy"
@@ -60,7 +61,7 @@ func (p *period) addShardStates(d *query.Database) {
 	}
 	slices.SortStableFunc(found, func(a, b query.MemberFinding) int {
 		x, y := a.Finding.Value, b.Finding.Value
-		return cmp.Or(trueFirst(d.Counts(x), d.Counts(y)), query.CompareHealth(x.Severity, y.Severity))
+		return cmp.Or(ordering.TrueFirst(d.Counts(x), d.Counts(y)), query.CompareHealth(x.Severity, y.Severity))
 	})
 	others := slices.DeleteFunc(d.Findings, func(x query.MemberFinding) bool {
 		same := func(f query.MemberFinding) bool { return f.Finding.Value.Title == x.Finding.Value.GetTitle() }
@@ -68,7 +69,7 @@ func (p *period) addShardStates(d *query.Database) {
 	})
 	d.Findings = slices.Concat(found, others)
 	slices.SortStableFunc(d.Findings, func(a, b query.MemberFinding) int {
-		return trueFirst(d.Counts(a.Finding.Value), d.Counts(b.Finding.Value))
+		return ordering.TrueFirst(d.Counts(a.Finding.Value), d.Counts(b.Finding.Value))
 	})
 	// A missing spare copy must not hide harm to the clients.
 	harm := slices.IndexFunc(d.Findings, func(x query.MemberFinding) bool {
