@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
@@ -68,13 +69,13 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 		Running: r.GetRunning(), Slowest: r.GetSlowest(), NoText: x.NoText || r.GetNoText() && in == nil,
 		Filter: r.GetFilter(), Limit: int(min(r.GetLimit(), maxFoundRecords)), GroupBy: r.GetGroupBy(),
 		After: r.GetAfter(), Uncounted: r.GetUncounted(),
+		OmitsGap: func(g recordstore.Gap) bool { return precedesInstance(g, x) },
 	}
 	if in != nil && in.Active != nil {
 		q.OwnDigests = in.Active.Digests
 	}
 
 	result := a.archive.SearchRecords(ctx, q)
-	result.Gaps = slices.DeleteFunc(result.Gaps, func(g recordstore.Gap) bool { return precedesInstance(g, x) })
 	reply := foundToPB(result, x, a.cfg.NodeName)
 	if err := a.archive.Err(); err != nil {
 		reply.Notes = append(reply.Notes, err.Error())
@@ -106,7 +107,10 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 
 // precedesInstance reports whether a gap is an agent's downtime that ended when the instance was first seen.
 func precedesInstance(g recordstore.Gap, x trend.Identity) bool {
-	return g.Reason == record.GapStopped && g.Until.Before(x.First.Add(2*trend.Step))
+	// The agent that stopped can have seen the instance for this long after the gap's start.
+	lastTick := g.Since.Add(collect.TickSaveInterval)
+
+	return g.Reason == record.GapStopped && x.First.After(lastTick) && g.Until.Before(x.First.Add(2*trend.Step))
 }
 
 func foundToPB(found recordstore.Result, x trend.Identity, node string) *agentpb.SearchRecordsReply {

@@ -21,3 +21,22 @@ func TestANewInstanceLacksNothingFromTheAgentsDowntime(t *testing.T) {
 	g.Reason = agentpb.GapDamaged
 	require.False(t, precedesInstance(g, trend.Identity{First: now}))
 }
+
+func TestADowntimeSoonAfterTheFirstSightIsAGap(t *testing.T) {
+	first := time.Now().Truncate(time.Second)
+	at := func(seconds int) time.Time { return first.Add(time.Duration(seconds) * time.Second) }
+
+	for name, stopped := range map[string]time.Time{"after the first sight": at(5), "saved just before it": at(-4)} {
+		store := recordstore.New(t.TempDir(), 1<<20)
+		store.Keep("a", record.Record{Kind: record.KindGap, Reason: record.GapStopped, Since: at(-60), Time: at(1)})
+		require.NoError(t, store.Flush(recordstore.Round{Now: at(2)}))
+		store.Keep("a", record.Record{Kind: record.KindGap, Reason: record.GapStopped, Since: stopped, Time: at(12)})
+
+		found, err := store.Search(t.Context(), recordstore.Query{
+			Key: "a", Since: at(-5), Until: at(600), Limit: 1,
+			OmitsGap: func(g recordstore.Gap) bool { return precedesInstance(g, trend.Identity{First: first}) },
+		})
+		require.NoError(t, err)
+		require.Equal(t, []recordstore.Gap{{Reason: record.GapStopped, Since: stopped, Until: at(12)}}, found.Gaps, name)
+	}
+}

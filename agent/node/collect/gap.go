@@ -12,9 +12,9 @@ import (
 const (
 	// TickedFile is an empty state file. Its modification time is the time of a recent tick.
 	TickedFile = "ticked"
-	// tickSaveInterval is how often TickedFile is updated. After a crash, the reported downtime can be
+	// TickSaveInterval is how often TickedFile is updated. After a crash, the reported downtime can be
 	// too long by this much.
-	tickSaveInterval = 10 * time.Second
+	TickSaveInterval = 10 * time.Second
 )
 
 // Gap measures how long the node had no running agent.
@@ -49,7 +49,7 @@ func (g *Gap) Tick(now time.Time) (*time.Duration, error) {
 			return nil, fmt.Errorf("read the agent's last activity time: %w", err)
 		}
 	}
-	if now.Sub(g.savedAt) < tickSaveInterval {
+	if now.Sub(g.savedAt) < TickSaveInterval {
 		return g.before, nil
 	}
 	return g.before, g.Save(now)

@@ -18,7 +18,7 @@ func TestALateTickIsKeptNowAndThen(t *testing.T) {
 		return info.ModTime().Sub(begun)
 	}
 	for _, tick := range []struct{ at, kept time.Duration }{
-		{0, 0}, {tickSaveInterval - 1, 0}, {tickSaveInterval, tickSaveInterval},
+		{0, 0}, {TickSaveInterval - 1, 0}, {TickSaveInterval, TickSaveInterval},
 	} {
 		_, err := g.Tick(begun.Add(tick.at))
 		require.NoError(t, err)

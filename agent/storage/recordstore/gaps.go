@@ -51,6 +51,7 @@ func gapOf(r record.Record) Gap {
 // gapList collects the gaps that overlap a period. It joins those of one cause that are close, so that they are few.
 type gapList struct {
 	since, until time.Time
+	omits        func(Gap) bool
 	all          []Gap
 }
 
@@ -61,6 +62,10 @@ func (l *gapList) add(g Gap) {
 	if g.Until.Before(l.since) || !g.Since.Before(l.until) {
 		return
 	}
+	if l.omits != nil && l.omits(g) {
+		return
+	}
+
 	if g.Count == 0 && g.Since.Before(l.since) {
 		g.Since = l.since
 	}

@@ -28,6 +28,8 @@ type Query struct {
 	OwnDigests []string
 	// MemoryOnly leaves out the files, for a disk that does not respond.
 	MemoryOnly bool
+	// OmitsGap, if set, selects gaps that the result leaves out. It sees them before they are joined or cut to the period.
+	OmitsGap func(Gap) bool
 }
 
 // Result has either records or groups. The records lack their instance.
@@ -101,7 +103,7 @@ func newSearch(q Query) *search {
 		filter:      newFilter(q.Filter, q.OwnDigests),
 		sinceMicros: q.Since.UnixMicro(),
 		untilMicros: q.Until.UnixMicro(),
-		gaps:        gapList{since: q.Since, until: q.Until},
+		gaps:        gapList{since: q.Since, until: q.Until, omits: q.OmitsGap},
 		page:        newPage(q),
 		groups:      newGroups(q.GroupBy),
 	}
