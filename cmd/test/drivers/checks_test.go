@@ -151,9 +151,12 @@ func traceparent(n int) string { return fmt.Sprintf("00-%032x-%016x-01", 0xabc00
 // traced expects three slow and three failed statements, with a leading comment, a trailing one,
 // and a trailing one behind 2 KiB of text.
 func traced(t *assert.CollectT, r result) {
+	// The failed statements name an unknown column, so only their keyword is shown.
+	texts := map[string]string{"slow": "as traced", "failed": "select …"}
+
 	got := map[string][]string{}
 	for _, rec := range r.records {
-		if strings.Contains(rec.Statement, "traced") {
+		if strings.Contains(rec.Statement, texts[rec.Kind]) {
 			got[rec.Kind] = append(got[rec.Kind], rec.Traceparent)
 		}
 	}
