@@ -80,30 +80,25 @@ func TestBusyInstanceKeepsItsMemory(t *testing.T) {
 			in := f.AddInstance(t, "/db/orders", "orders")
 			in.Engine, in.DataDir = c.engine, "/data"
 			fakenode.Write(t, f.Root+"/proc/4242/root/data/postmaster.pid", "1\n/data\n1798045637\n5432\n/tmp\n*\n 23 20\nready   \n")
-			// A decrease needs a cache that is known to fit. AddChild replaces the server's arguments.
-			limitCache := func() {
-				if c.engine == state.Redis {
-					fakenode.Write(t, f.Root+"/proc/4242/cmdline", "redis-server\x00--maxmemory\x00100mb\x00")
-				}
-			}
+			// Only a login shows the cache of Redis. Accepting that risk must not let a busy server shrink.
+			unknownCache := c.engine == state.Redis
 			f.AddChild(t, "sh", "sh") // whose parent has ended
 			f.opens(t, "0", "/dev/null", "0100000")
 			f.opens(t, "7", "/data/appendonlydir/appendonly.aof.1.incr.aof", "0102001")
-			limitCache()
 			a := f.agent(t)
-			require.NoError(t, shrunk(t, a, 512, resize.Options{DryRun: true}))
+			require.NoError(t, shrunk(t, a, 512, resize.Options{DryRun: true, AcceptUnknownCache: unknownCache}))
 			c.begin(t, f)
-			limitCache()
 			before := f.Content(t)
 			for _, dry := range []bool{true, false} {
-				err := shrunk(t, a, 512, resize.Options{DryRun: dry})
+				err := shrunk(t, a, 512, resize.Options{DryRun: dry, AcceptUnknownCache: unknownCache})
 				require.ErrorIs(t, err, reject.ErrLater)
 				require.ErrorContains(t, err, c.says+", so the server might need more than the 400Mi in use")
 			}
-			_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 512 << 20}, resize.FitOptions{DryRun: true})
+			_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 512 << 20, AcceptUnknownCache: unknownCache}, resize.FitOptions{DryRun: true})
 			require.ErrorContains(t, err, c.says)
 			require.Equal(t, before, f.Content(t))
-			_, err = NewServer(a, a.log).Apply(t.Context(), &agentpb.ApplyRequest{Instance: "orders", Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: new(int64(512) << 20)}}})
+			size := &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: new(int64(512) << 20)}}
+			_, err = NewServer(a, a.log).Apply(t.Context(), &agentpb.ApplyRequest{Instance: "orders", Desired: size, AcceptUnknownCache: unknownCache})
 			require.Equal(t, codes.Aborted, status.Code(err), "a controller asks again")
 			require.NoError(t, shrunk(t, a, 2048, resize.Options{DryRun: true}), "more is always possible")
 			require.NoError(t, shrunk(t, a, 512, resize.Options{DryRun: true, Force: true}))
