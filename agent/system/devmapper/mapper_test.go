@@ -2,6 +2,7 @@ package devmapper
 
 import (
 	"encoding/binary"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -54,13 +55,18 @@ func TestInactiveTableOwnership(t *testing.T) {
 }
 
 func TestKernelWaitHasATimeout(t *testing.T) {
-	spoilt := make(chan struct{}, 1)
+	var spoilt atomic.Bool
+	// Like the kernel, this restarts the call while its arguments are valid.
 	wait := func() syscall.Errno {
-		_, _, errno := unix.Syscall(unix.SYS_PPOLL, 0, 0, 0)
-		return errno
+		for {
+			_, _, errno := unix.Syscall(unix.SYS_PPOLL, 0, 0, 0)
+			if errno != unix.EINTR || spoilt.Load() {
+				return errno
+			}
+		}
 	}
-	require.Equal(t, unix.EINTR, interruptAfter(50*time.Millisecond, func() { spoilt <- struct{}{} }, wait))
-	require.Len(t, spoilt, 1)
+
+	require.Equal(t, unix.EINTR, interruptAfter(50*time.Millisecond, func() { spoilt.Store(true) }, wait))
 	require.Zero(t, interruptAfter(time.Minute, nil, func() syscall.Errno { return 0 }))
 }
 
