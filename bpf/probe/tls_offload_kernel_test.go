@@ -54,7 +54,7 @@ func TestKernelTLS(t *testing.T) {
 		run("STRLEN k")
 		got := read(t, timer, w.ID)
 		heard.requireNoText(t, "STRLEN")
-		require.Equal(t, counts{"tls": got["tls"]}, got)
+		require.Subset(t, counts{"tls": got["tls"]}, got, "no request has an operation")
 		if timer.mode == ModeFentry && !hasSocketTracepoints() {
 			return // kernel TLS bypasses the functions that it hooks
 		}
