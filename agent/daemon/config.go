@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/policy"
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/statements/digest"
+	"github.com/mooring-dev/mooring/agent/storage/history"
 	"github.com/mooring-dev/mooring/agent/system/cri"
 	"github.com/mooring-dev/mooring/bpf/probe"
 )
@@ -114,7 +115,7 @@ func Default() Config {
 
 		KubeletCgroupRoot: "/kubelet", // used by kind clusters
 
-		HistoryMiB:     1024,
+		HistoryMiB:     history.DefaultMiB,
 		RecordsMiB:     512,
 		HistoryMinFree: 20, // by default, the kubelet evicts pods below 15% (images) or 10%
 

@@ -24,6 +24,8 @@ import (
 const (
 	// Retention is how long history is kept.
 	Retention = 14 * day
+	// DefaultMiB is the default size limit. The Retention of 100 busy instances must stay below its highPercent.
+	DefaultMiB = 1152
 	// Each round stores new and ended incidents, and every flushRounds also the steps. With the step in progress, a
 	// kill loses less than a minute.
 	roundInterval, flushRounds = 5 * time.Second, 9

@@ -38,7 +38,7 @@ type node struct {
 func newNode(t testing.TB, dir string) *node {
 	n := &node{t: t, now: night}
 	n.in.Instance = state.Instance{ID: key, Name: "orders-0", Namespace: "shop", Pod: "orders-0", Container: "pg", MainPID: 1}
-	n.start(Config{StateDir: dir, MaxBytes: 1 << 30, Log: slog.New(slog.DiscardHandler)})
+	n.start(Config{StateDir: dir, MaxBytes: DefaultMiB << 20, Log: slog.New(slog.DiscardHandler)})
 	return n
 }
 
