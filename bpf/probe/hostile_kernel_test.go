@@ -65,6 +65,9 @@ func hostileLabOf(t *testing.T, timer *Statements) *hostileLab {
 	port, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, port.Close()) })
+	if timer.syscalls {
+		listNoSockets(timer)
+	}
 	return &hostileLab{timer: timer, port: port}
 }
 

@@ -5,6 +5,7 @@ package probe
 import (
 	"cmp"
 	"errors"
+	"math"
 	"net"
 	"os"
 	"slices"
@@ -33,6 +34,7 @@ func eachTimer(t *testing.T, test func(*testing.T, *Statements)) {
 			if timer.syscalls {
 				syscalls = true
 				onOneCPU(t)
+				listNoSockets(timer)
 			}
 			test(t, timer)
 		})
@@ -43,9 +45,15 @@ func eachTimer(t *testing.T, test func(*testing.T, *Statements)) {
 	// Also where there are better tracepoints.
 	t.Run("system calls", func(t *testing.T) {
 		onOneCPU(t)
-		test(t, openSyscallTimer(t))
+		timer := openSyscallTimer(t)
+		listNoSockets(timer)
+		test(t, timer)
 	})
 }
+
+// listNoSockets spends the budget for finding clients. A scripted server is this process, where a netlink socket can
+// reuse the descriptor of a closed connection. System call mode would take its messages for that connection's.
+func listNoSockets(timer *Statements) { timer.peers.budgets.lists.paid = math.MaxInt64 }
 
 // onOneCPU confines this process to one CPU until the test ends. The system-call probe has an event
 // buffer per CPU, so the events of a scripted server arrive in order only if it stays on one.
