@@ -74,6 +74,7 @@ func TestNamespaceFaultRemoval(t *testing.T) {
 	t.Run("delayed packets survive the removal by another process", func(t *testing.T) {
 		r := inject(t, n, pod.rule(change.NetRule{Delay: 5 * faultDelay, Ports: u.ports()}))
 		u.burst(t, 20)
+		awaitHits(t, n, r, 20) // a packet can wait in the interface's backlog after it is sent
 		require.NoError(t, newNamespaceFaults(t).Remove(r))
 		u.readReplies(t, 20)
 	})
