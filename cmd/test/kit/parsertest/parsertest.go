@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -71,10 +73,18 @@ func Check(t *testing.T, g Grammar, parse func(input string)) {
 		runtime.ReadMemStats(&after)
 
 		allocated := after.TotalAlloc - before.TotalAlloc
-		if allocated > fixedBytes+g.BytesPerByte*uint64(len(input)) {
+		if allocated > fixedBytes+g.BytesPerByte*uint64(len(input)) && !detectsRaces() {
 			t.Errorf("%q, repeated to %d bytes, allocates %d KiB", parts, len(input), allocated>>10)
 		}
 	}
+}
+
+// detectsRaces reports whether the race detector is on. It makes sync.Pool drop items at random, so a regular expression
+// then allocates its work space again and again.
+func detectsRaces() bool {
+	build, ok := debug.ReadBuildInfo()
+
+	return ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
 func run(t *testing.T, parse func(string), input string) {
