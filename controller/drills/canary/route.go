@@ -54,8 +54,8 @@ type route struct {
 	// replicaLogins counts the logins through the Service that reached a replica.
 	replicaLogins atomic.Int64
 
-	// logins maps an address to the *login that has worked there; see withPreferredTLS.
-	logins sync.Map
+	// offersTLS has a bool for each address where a login has worked; see withPreferredTLS.
+	offersTLS sync.Map
 }
 
 // connect opens a session with the primary. It is a connectFunc.

@@ -22,14 +22,13 @@ func withPreferredTLS[S any](
 		return open(ctx, r.login, dial)
 	}
 
-	known, ok := r.logins.Load(address)
-	if ok {
-		return open(ctx, known.(*login), dial)
-	}
-
-	offered, err := r.engine.offersTLS(ctx, dial, r.login.tls)
-	if err != nil {
-		return s, err
+	stored, _ := r.offersTLS.Load(address)
+	offered, known := stored.(bool)
+	if !known {
+		offered, err = r.engine.offersTLS(ctx, dial, r.login.tls)
+		if err != nil {
+			return s, err
+		}
 	}
 
 	l := *r.login
@@ -39,7 +38,7 @@ func withPreferredTLS[S any](
 
 	s, err = open(ctx, &l, dial)
 	if err == nil {
-		r.logins.Store(address, &l)
+		r.offersTLS.Store(address, offered)
 	}
 	return s, err
 }

@@ -68,3 +68,18 @@ func TestTLSIsUsedWhereTheServerOffersIt(t *testing.T) {
 		}
 	}
 }
+
+// The canary logs in to Redis Cluster once before it can choose its keys.
+func TestALaterLoginHasTheChosenHashTag(t *testing.T) {
+	plainText := func(context.Context, dialFunc, *tls.Config) (bool, error) { return false, nil }
+	r := &route{engine: engine{offersTLS: plainText}, login: &login{tlsOptional: true}}
+	hashTag := func(_ context.Context, l *login, _ dialFunc) (string, error) { return l.hashTag, nil }
+
+	for _, want := range []string{"", "{7}"} {
+		r.login.hashTag = want
+
+		got, err := withPreferredTLS(t.Context(), r, "10.0.0.1:6379", nil, hashTag)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+	}
+}
