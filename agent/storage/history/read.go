@@ -40,6 +40,7 @@ type Query struct {
 }
 
 // fromDisk runs read unless the disk is too slow. A read that hangs keeps its place, so goroutines cannot pile up.
+// It also outlives this call, so the caller must not change the variables that read uses.
 func fromDisk[T any](ctx context.Context, a *Archive, places chan struct{}, read func() (T, error)) (none T, _ error) {
 	if a.cfg.MaxBytes == 0 {
 		return none, nil
@@ -124,21 +125,20 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 		h.Texts = stored.Texts
 	}
 	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return s.Start.Before(q.NotBefore) })
-	from, to := q.fit(h.Points)
-	widened := from.Before(q.From) || to.After(q.To)
-	q.From = from
-	q.To = to
-	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return !s.Start.Before(q.To) })
+	fitted := q
+	fitted.From, fitted.To = q.fit(h.Points)
+	widened := fitted.From.Before(q.From) || fitted.To.After(q.To)
+	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return !s.Start.Before(fitted.To) })
 	if kept := a.cfg.Baselines.Of(q.Key); kept != nil && kept.Onset.After(q.NotBefore) {
 		h.Baseline = kept
 	}
-	if c := &h.Current; c.Start.Before(q.NotBefore) || c.End().Before(q.From) || q.Past {
+	if c := &h.Current; c.Start.Before(q.NotBefore) || c.End().Before(fitted.From) || q.Past {
 		h.Current, h.Blocking = trend.Summary{}, nil
 	}
 	if q.NoText {
 		h = h.WithoutTexts()
 	}
-	return Period{History: h, From: from, To: to, Widened: widened, Incidents: a.withRecent(q, stored.Incidents)}, err
+	return Period{History: h, From: fitted.From, To: fitted.To, Widened: widened, Incidents: a.withRecent(fitted, stored.Incidents)}, err
 }
 
 // Incidents is like Read without the steps.

@@ -95,7 +95,8 @@ func (a *Archive) SearchRecords(ctx context.Context, q recordstore.Query) record
 		return *result
 	}
 
-	q.MemoryOnly = true
-	inMemory, _ := a.records.Search(ctx, q) // it reads no file
+	withoutDisk := q
+	withoutDisk.MemoryOnly = true
+	inMemory, _ := a.records.Search(ctx, withoutDisk) // it reads no file
 	return inMemory
 }
