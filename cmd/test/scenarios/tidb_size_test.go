@@ -58,7 +58,7 @@ func cpuGrowthNeedsMaxProcs(b *testbed.Bed) {
 	assert.Less(b.T, coresUsed(db), moreThanOneCPU)
 
 	// With the advice, a server that starts with one CPU uses the second.
-	b.Policy("prices", "engine: tidb")
+	b.Policy("prices", "engine: tidb, resize: {reapply: false}")
 	db.Crash()
 	db.Delete()
 	config := []byte("enable-telemetry = false\n[performance]\nmax-procs = 2\n")
