@@ -710,6 +710,16 @@ static __always_inline int mysql_login_pieces(struct connection *c, __u64 *at, _
 	return FRAME_COMMAND;
 }
 
+#ifndef QUERY_LEGACY
+/* The verifier checks this once, and not for each path through the loop of mysql_read_frames. */
+__noinline __u64 mysql_skip_frame(connection_arg of, __u64 at, __u64 n)
+{
+	struct connection *c = connection_from_arg(of);
+
+	return c ? mysql_skip_packet(c, at, n) : 0;
+}
+#endif
+
 /* mysql_unframe consumes one OceanBase frame, or the rest of one, from *n received bytes. */
 static __always_inline int mysql_unframe(struct connection *c, __u64 *at, __u64 *n)
 {
@@ -756,7 +766,11 @@ static __always_inline int mysql_unframe(struct connection *c, __u64 *at, __u64 
 #endif
 		c->mysql.remaining = f.size;
 	}
+#ifdef QUERY_LEGACY
 	*n = mysql_skip_packet(c, *at, left);
+#else
+	*n = mysql_skip_frame(connection_to_arg(c), *at, left);
+#endif
 	if (!*n)
 		return FRAME_NONE;
 	*at = end - *n;
