@@ -243,12 +243,24 @@ func TestAgentOnARealKernel(t *testing.T) {
 	})
 	t.Run("a killed agent's freeze ends at its deadline with no agent at all", func(t *testing.T) {
 		before := lowered(t, n.ledger)
-		f := n.freeze("f-keeper", 10*time.Second)
-		n.begin(n.ledger, "f-limit", "cpu-throttle", 10*time.Second, map[string]string{"cpu": "0.2"})
-		require.Error(t, n.end(syscall.SIGKILL))
+
+		// If the machine is too slow to kill the agent well before the deadline, the test repeats with a later one.
+		var deadline time.Time
+		for lasts := 10 * time.Second; ; lasts *= 2 {
+			require.Less(t, lasts, 2*time.Minute)
+			deadline = n.freeze("f-keeper-"+lasts.String(), lasts).GetDeadline().AsTime()
+			n.begin(n.ledger, "f-limit-"+lasts.String(), "cpu-throttle", lasts, map[string]string{"cpu": "0.2"})
+			require.Error(t, n.end(syscall.SIGKILL))
+
+			if time.Until(deadline) > lasts/2 {
+				break
+			}
+			n.start()
+		}
+
 		require.True(t, frozen(n.orders))
 		require.NotEqual(t, before, lowered(t, n.ledger))
-		requireThawedAt(t, n.orders, f.GetDeadline().AsTime(), time.Second)
+		requireThawedAt(t, n.orders, deadline, time.Second)
 		require.NoError(t, ping(n.orders))
 		require.Eventually(t, func() bool { return lowered(t, n.ledger)["cpu.max"] == before["cpu.max"] }, 45*time.Second, time.Millisecond)
 	})
