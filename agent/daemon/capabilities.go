@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/faults/exhaust"
@@ -26,9 +25,6 @@ import (
 	"github.com/mooring-dev/mooring/bpf/kernel"
 	"github.com/mooring-dev/mooring/bpf/network"
 )
-
-// probeTimeout limits each capability probe. If a probe times out, the capability counts as missing.
-const probeTimeout = 30 * time.Second
 
 // Check runs the same probes as Run and returns the node's capabilities. It opens no journal and leaves
 // no BPF program attached.
@@ -93,16 +89,25 @@ func (a *Agent) probeOthers(ctx context.Context) []state.Capability {
 		}
 		out = append(out, c)
 	}
-	for _, fire := range []func(context.Context) kernel.Feature{
-		iofault.ProbeIOFaults, iofault.ProbeStarts, iofault.ProbeReads, clockfault.ProbeClock, network.ProbeNetLoss, network.ProbeNetDelay, network.ProbeNetPayload,
-	} {
-		pctx, cancel := context.WithTimeout(ctx, probeTimeout)
-		f := fire(pctx)
-		cancel()
-		out = append(out, state.Capability{Name: f.Name, OK: f.OK, Detail: f.Detail})
-	}
+	out = append(out, probeFaults(ctx,
+		iofault.ProbeIOFaults, iofault.ProbeStarts, iofault.ProbeReads, clockfault.ProbeClock,
+		network.ProbeNetLoss, network.ProbeNetDelay, network.ProbeNetPayload,
+	)...)
 	out = append(out, injector.FileDenied(out))
 	return append(out, injector.ProbeNodeFaults(a.host, a.cfg.NodeFaults, out)...)
+}
+
+// probeFaults runs the self-tests of BPF faults. It sets no deadline: each test limits its own waits, and the rest of
+// its time is spent in the kernel's verifier, which is slow on a busy node and cannot be interrupted.
+func probeFaults(ctx context.Context, probes ...func(context.Context) kernel.Feature) []state.Capability {
+	var capabilities []state.Capability
+
+	for _, fire := range probes {
+		feature := fire(ctx)
+		capabilities = append(capabilities, state.Capability{Name: feature.Name, OK: feature.OK, Detail: feature.Detail})
+	}
+
+	return capabilities
 }
 
 // probePin checks the two requirements of a pin: writing cpusets and migrating memory.
