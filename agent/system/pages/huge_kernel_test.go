@@ -4,8 +4,10 @@ package pages
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -16,23 +18,7 @@ import (
 // TestHugePagesMoveWhereNoneAreFree has the kernel make them, and give back as many on the node
 // that they leave.
 func TestHugePagesMoveWhereNoneAreFree(t *testing.T) {
-	const reserved = "/sys/devices/system/node/node0/hugepages/hugepages-2048kB/nr_hugepages"
-	pools := func() string {
-		var all []string
-		for _, path := range []string{reserved, strings.Replace(reserved, "node0", "node1", 1)} {
-			b, err := os.ReadFile(path)
-			require.NoError(t, err)
-			all = append(all, strings.TrimSpace(string(b)))
-		}
-		return strings.Join(all, " ")
-	}
-	require.NoError(t, os.WriteFile(reserved, []byte("4"), 0))
-	t.Cleanup(func() {
-		for _, node := range []string{"node0", "node1"} {
-			require.NoError(t, os.WriteFile(strings.Replace(reserved, "node0", node, 1), []byte("0"), 0))
-		}
-	})
-	require.Equal(t, "4 0", pools())
+	reserveHugePages(t, [2]int{4, 0})
 	mem, err := unix.Mmap(-1, 0, 4*hugeStride, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_HUGETLB)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, unix.Munmap(mem)) }()
@@ -48,7 +34,7 @@ func TestHugePagesMoveWhereNoneAreFree(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, map[int]int64{node: 3 * hugeStride}, on)
 	}
-	require.Equal(t, "1 3", pools())
+	require.Equal(t, [2]int{1, 3}, hugePools(t))
 	on, err := Huge("/proc", 1<<30)
 	require.NoError(t, err)
 	require.Empty(t, on, "it has ended")
@@ -57,9 +43,7 @@ func TestHugePagesMoveWhereNoneAreFree(t *testing.T) {
 // TestHugePagesOfASegmentMove has a System V segment of huge pages, as MySQL makes them, beside
 // one of small pages.
 func TestHugePagesOfASegmentMove(t *testing.T) {
-	const reserved = "/sys/devices/system/node/node1/hugepages/hugepages-2048kB/nr_hugepages"
-	require.NoError(t, os.WriteFile(reserved, []byte("4"), 0))
-	t.Cleanup(func() { require.NoError(t, os.WriteFile(reserved, []byte("0"), 0)) })
+	reserveHugePages(t, [2]int{0, 4})
 	const shmHugetlb = 0o4000 // include/uapi/linux/shm.h
 	for _, flags := range []int{shmHugetlb, 0} {
 		id, err := unix.SysvShmGet(unix.IPC_PRIVATE, 4*hugeStride, unix.IPC_CREAT|0o600|flags)
@@ -87,10 +71,8 @@ func TestHugePagesOfASegmentMove(t *testing.T) {
 
 // TestSharedHugePagesAreScannedOnce has 128 GiB of buffers, of which three pages exist, and no process has one of them mapped.
 func TestSharedHugePagesAreScannedOnce(t *testing.T) {
-	const reserved = "/sys/devices/system/node/node1/hugepages/hugepages-2048kB/nr_hugepages"
 	const size, processes = 128 << 30, 60
-	require.NoError(t, os.WriteFile(reserved, []byte("4"), 0))
-	t.Cleanup(func() { require.NoError(t, os.WriteFile("/proc/sys/vm/nr_hugepages", []byte("0"), 0)) })
+	reserveHugePages(t, [2]int{0, 4})
 	fd, err := unix.MemfdCreate("buffers", unix.MFD_HUGETLB)
 	require.NoError(t, err)
 	defer unix.Close(fd)
@@ -134,4 +116,39 @@ func requireOneUntouchedPage(t *testing.T) {
 	untouched, err := Untouched("/proc", os.Getpid())
 	require.NoError(t, err)
 	require.Equal(t, map[int64]int64{hugeStride: hugeStride}, untouched)
+}
+
+// reserveHugePages gives each NUMA node its number of huge pages. A migrated page joins the pool of its new node, so
+// the cleanup empties all pools.
+func reserveHugePages(t *testing.T, want [2]int) {
+	t.Helper()
+	t.Cleanup(func() { require.NoError(t, os.WriteFile("/proc/sys/vm/nr_hugepages", []byte("0"), 0)) })
+	require.Zero(t, hugePools(t), "an earlier test has left huge pages")
+
+	for node, count := range want {
+		require.NoError(t, os.WriteFile(hugePoolFile(node), []byte(strconv.Itoa(count)), 0))
+	}
+
+	require.Equal(t, want, hugePools(t))
+}
+
+// hugePools returns the number of huge pages on each NUMA node.
+func hugePools(t *testing.T) [2]int {
+	t.Helper()
+
+	var pools [2]int
+
+	for node := range pools {
+		content, err := os.ReadFile(hugePoolFile(node))
+		require.NoError(t, err)
+
+		pools[node], err = strconv.Atoi(strings.TrimSpace(string(content)))
+		require.NoError(t, err)
+	}
+
+	return pools
+}
+
+func hugePoolFile(node int) string {
+	return fmt.Sprintf("/sys/devices/system/node/node%d/hugepages/hugepages-2048kB/nr_hugepages", node)
 }
