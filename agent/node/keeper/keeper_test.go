@@ -102,6 +102,16 @@ func missing(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
+// never polls on the test's goroutine. The last poll of require.Never can outlive the test, and then finds its
+// files deleted.
+func never(t *testing.T, what string, duration time.Duration, happens func() bool) {
+	t.Helper()
+
+	for start := time.Now(); time.Since(start) < duration; time.Sleep(time.Millisecond) {
+		require.False(t, happens(), what)
+	}
+}
+
 func TestAKeeperRestoresAtTheDeadlineAndNotBefore(t *testing.T) {
 	dir, d := t.TempDir(), frozen(t)
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
@@ -117,7 +127,7 @@ func TestAKeeperRestoresAtTheDeadlineAndNotBefore(t *testing.T) {
 	require.NoError(t, Disarm(dir, "f1"))
 	// What comes after it was disarmed is somebody else's.
 	require.NoError(t, os.WriteFile(d.path(), []byte("1"), 0o644))
-	require.Never(t, func() bool { return content(t, d) == "0" }, 2*poll, 10*time.Millisecond)
+	never(t, "the value is restored", 2*poll, func() bool { return content(t, d) == "0" })
 }
 
 func TestAKeeperGoesOnUntilItHasSucceeded(t *testing.T) {
@@ -187,7 +197,7 @@ func TestADisarmedKeeperDoesNothing(t *testing.T) {
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
 	require.NoError(t, Disarm(dir, "f1"))
 	require.NoError(t, Disarm(dir, "f1"), "twice is fine")
-	require.Never(t, func() bool { return content(t, d) == "0" }, 4*time.Second, 20*time.Millisecond)
+	never(t, "the value is restored", 4*time.Second, func() bool { return content(t, d) == "0" })
 }
 
 func TestAKeeperLeavesAnotherCgroupAlone(t *testing.T) {
