@@ -94,7 +94,8 @@ func TestPinDoesNotStallTheInstance(t *testing.T) {
 }
 
 func TestAPinGoesOnWithTheNextAgent(t *testing.T) {
-	in := holding(t, "large", 128)
+	// More than maxSyncBytes should remain, so that the next agent migrates in batches.
+	in := holding(t, "large", 256)
 	cfg := pinConfig(t)
 	killed := pinnerOf(t, cfg, in)
 	p, err := killed.placer.beginPin(t.Context(), "large", "", new(1), Options{})
@@ -115,7 +116,9 @@ func TestAPinGoesOnWithTheNextAgent(t *testing.T) {
 
 	next := pinnerOf(t, cfg, in)
 	atWork(t, next)
-	require.Eventually(t, func() bool { return fakenode.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")) == "1" }, time.Minute, 50*time.Millisecond)
+	require.Eventually(t, func() bool { return fakenode.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")) == "1" }, 5*time.Minute, 50*time.Millisecond)
+	// A small remainder migrates after the cpuset has narrowed.
+	require.Eventually(t, func() bool { return next.migrations.of(in.Cgroup.ID) == nil }, time.Minute, 50*time.Millisecond)
 	isOn(t, &in, 1)
 	require.Eventually(t, func() bool { return next.Snapshot().Instances[0].PlacementErr == "" }, time.Minute, 50*time.Millisecond)
 	require.Eventually(t, func() bool { // that is noted a moment later
