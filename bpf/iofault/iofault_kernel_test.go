@@ -229,9 +229,10 @@ func testIOEnd(t *testing.T, f *IOFaults, lab *ioLab) {
 		require.Equal(t, "100 5", lab.target.ask(t, "write %s 100", lab.victim))
 		killed := kernel.BootTime()
 		require.NoError(t, agent.cmd.Process.Kill())
-		lastFailed, _ := lab.target.until(t, lab.victim)
-		t.Logf("last failure %v after SIGKILL", lastFailed-killed)
-		require.Less(t, lastFailed-killed, 20*time.Second, "lease and deadline are a minute")
+		// The fault can be gone before the next write.
+		_, firstOK := lab.target.writeUntilSuccess(t, lab.victim)
+		t.Logf("first success %v after SIGKILL", firstOK-killed)
+		require.Less(t, firstOK-killed, 20*time.Second, "lease and deadline are a minute")
 	})
 }
 

@@ -131,12 +131,19 @@ func (p *ioPeer) ask(t *testing.T, format string, args ...any) string {
 	return p.line(t)
 }
 
-// until lets the worker write until a write succeeds, and returns when the
-// last failed write began and when the first good one was over.
-func (p *ioPeer) until(t *testing.T, path string) (lastFailed, firstOK time.Duration) {
+// writeUntilSuccess lets the worker write until a write succeeds, and returns when the
+// last failed write began, or 0, and when the first good one was over.
+func (p *ioPeer) writeUntilSuccess(t *testing.T, path string) (lastFailed, firstOK time.Duration) {
 	t.Helper()
 	_, err := fmt.Sscan(p.ask(t, "until %s 0", path), (*int64)(&lastFailed), (*int64)(&firstOK))
 	require.NoError(t, err)
+	return lastFailed, firstOK
+}
+
+// until is like writeUntilSuccess, but requires a failed write.
+func (p *ioPeer) until(t *testing.T, path string) (lastFailed, firstOK time.Duration) {
+	t.Helper()
+	lastFailed, firstOK = p.writeUntilSuccess(t, path)
 	require.NotZero(t, lastFailed, "no write failed")
 	return lastFailed, firstOK
 }
