@@ -86,5 +86,5 @@ func (l *timeline) compare(t *testing.T, file string) {
 	stored, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.True(t, string(stored) == text,
-		"the findings differ from %s: run go test ./agent -run TestReplay -update, and review git diff", file)
+		"the findings differ from %s: run go test ./agent/daemon -run TestReplay -update, and review git diff", file)
 }

@@ -261,6 +261,42 @@ func TestALockDoesNotHideAStatementThatLostItsIndex(t *testing.T) {
 	}
 }
 
+func TestABusyNodeDoesNotHideAStatementThatLostItsIndex(t *testing.T) {
+	const calls, usual = 40, 8 * time.Millisecond
+
+	lookups := func(p *trend.Summary) {
+		p.Total, p.Digests, p.CPU.Total = trend.Counts{}, nil, 0
+
+		for _, id := range []string{orders, another} {
+			spending(id, calls, state.TimeSplit{CPU: usual, RunQueue: usual / 2})(p)
+		}
+	}
+	dropped := func(p *trend.Summary) {
+		if now.Sub(p.Start) == 5*step {
+			p.Changes = []state.Change{{Time: p.End(), Kind: state.ChangeDDL, Detail: "drop index i"}}
+		}
+	}
+
+	for name, c := range map[string]struct {
+		own, others state.TimeSplit
+		want        string
+	}{
+		"a scan on an idle node":      {own: state.TimeSplit{CPU: 15 * usual}, want: KindHeavy},
+		"a scan on a busy node":       {own: state.TimeSplit{CPU: 15 * usual, RunQueue: 20 * usual}, want: KindHeavy},
+		"a scan on a very busy node":  {own: state.TimeSplit{CPU: 15 * usual, RunQueue: 50 * usual}, want: KindHeavy},
+		"contention with cold caches": {own: state.TimeSplit{CPU: 5 * usual, RunQueue: 100 * usual}, want: KindQueue},
+		"a scan while all others wait": {
+			own: state.TimeSplit{CPU: 15 * usual, RunQueue: 50 * usual}, others: state.TimeSplit{RunQueue: 2 * step}, want: KindQueue,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			all := warnings(calm(120, lookups, lately(dropped, spending(another, 0, c.own), spending(orders, 0, c.others))))
+
+			require.Equal(t, []string{c.want}, kinds(Page{Findings: all}))
+		})
+	}
+}
+
 func TestEarlierContentionDoesNotHideTheCause(t *testing.T) {
 	for kind, work := range map[string]func(*trend.Summary){
 		KindCalls:     spending(orders, 9000, state.TimeSplit{CPU: 9 * seconds}),

@@ -125,6 +125,7 @@ func addedWork(c *period.Comparison) *Work {
 	}
 	// With fewer CPUs, each call also costs somewhat more. The usage then does not rise.
 	grown := c.Added(UsedCores) >= least/2 || w.Account != Cost || w.Shifts[0].Growth() >= threshold.SlowFactor.Value()
+	w.Holds[CPU] = w.shareOfCPUWait()
 	if w.Load+max(0, outside) >= least && grown {
 		w.Holds.with(CPU, Threads, Execution)
 	}
@@ -132,6 +133,20 @@ func addedWork(c *period.Comparison) *Work {
 		w.Holds.with(Disk, DiskDemand)
 	}
 	return w
+}
+
+// shareOfCPUWait returns the part of the added wait for a CPU that follows from more expensive calls. On a busy node,
+// a call that runs ten times longer also waits ten times longer. Contention alone does not make a call that expensive.
+func (w *Work) shareOfCPUWait() float64 {
+	var waiting float64
+
+	for _, s := range w.Shifts {
+		if s.Account == Cost && s.Growth() >= threshold.ToleratedFactor.Value() {
+			waiting += w.Now.Load(s.Waits().RunQueue) * (1 - 1/s.Growth())
+		}
+	}
+
+	return period.Share(waiting, w.Lost(state.WaitRunQueue))
 }
 
 // findShifts keeps the statements of the way that adds the most work.
