@@ -29,9 +29,7 @@ func TestDiagnosisOnEachEngine(t *testing.T) {
 		in.waits = lockWaits(sending("dba", relief))
 		all[name] = in
 	}
-	node := incidentNode
-	node.Alone, node.Calm = false, true
-	playIncidents(t, node, all, len(all), requireCorrect(t))
+	playIncidents(t, incidentNode, all, len(all), requireCorrect(t))
 }
 
 func TestDistributedTiDBDiagnosis(t *testing.T) {
