@@ -17,10 +17,12 @@ func (b *Bed) TiDB(name string, s Spec) *Database {
 	b.T.Helper()
 	pod := name + "-tidb-0"
 	security := fmt.Sprintf("[security]\nssl-cert = %q\nssl-key = %q\n", certFile, keyFile)
+	// A reload of the variables can undo a concurrent SET GLOBAL, unless the value is already stored.
+	const storeTLSOnly = " REPLACE INTO mysql.global_variables VALUES ('require_secure_transport', 'ON');"
 	b.check(writeFiles(b.Volume(pod), map[string][]byte{
 		"tidb.toml": []byte("enable-telemetry = false\n" + s.ifTLS(security)),
 		// ALTER USER fails at this stage, because the accounts are not loaded yet.
-		"init.sql": []byte("UPDATE mysql.user SET authentication_string = PASSWORD('any'); FLUSH PRIVILEGES;"),
+		"init.sql": []byte("UPDATE mysql.user SET authentication_string = PASSWORD('any'); FLUSH PRIVILEGES;" + s.ifTLS(storeTLSOnly)),
 	}))
 	s.Memory = cmp.Or(s.Memory, "2Gi")
 	s = s.withHostPath("/sys/fs/cgroup", "/sys/fs/cgroup") // the server exits unless it can read its limits
