@@ -119,6 +119,16 @@ func postgresPair(t *testing.T) (primary, replica *dbserver.Server) {
 	return primary, replica
 }
 
+// awaitReplay waits until the replica has applied what the primary has committed so far.
+func awaitReplay(t *testing.T, primary, replica *dbserver.Server) {
+	t.Helper()
+
+	flushed := query(t, primary, "SELECT pg_current_wal_flush_lsn()")
+	replayed := "SELECT pg_last_wal_replay_lsn() >= '" + flushed + "'"
+
+	require.Eventually(t, func() bool { return query(t, replica, replayed) == "t" }, time.Minute, time.Second/10)
+}
+
 func TestPostgresPrimaryAndReplica(t *testing.T) {
 	primary, replica := postgresPair(t)
 	secret := &own{user: "mooring", password: "pass word"}
@@ -209,6 +219,7 @@ LANGUAGE sql AS 'SELECT pid, NULL::text FROM pg_stat_wal_receiver'`
 func TestReplicationOfPostgresDerivatives(t *testing.T) {
 	primary, replica := postgresPair(t)
 	query(t, primary, otherNames)
+	awaitReplay(t, primary, replica)
 	all := []state.Engine{state.KingbaseES, state.OpenGauss, state.TDSQLPG}
 	read := func(e state.Engine, s *dbserver.Server) reading {
 		to := target("a", e, s, spec())

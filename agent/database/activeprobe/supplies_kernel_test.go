@@ -127,8 +127,7 @@ func TestHoldersOfPostgresReplication(t *testing.T) {
 	query(t, primary, lockTable)
 	for _, conflict := range []string{"VACUUM (TRUNCATE false) t", "TRUNCATE t"} {
 		t.Run(conflict, func(t *testing.T) {
-			replayed := "SELECT pg_last_wal_replay_lsn() >= '" + query(t, primary, "SELECT pg_current_wal_flush_lsn()") + "'"
-			require.Eventually(t, func() bool { return query(t, replica, replayed) == "t" }, time.Minute, time.Second/10)
+			awaitReplay(t, primary, replica)
 			report := openSession(t, replica, takeSnapshot)
 			query(t, primary, update(1))
 			query(t, primary, conflict)
