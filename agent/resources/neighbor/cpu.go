@@ -15,8 +15,8 @@ const (
 	sampleFor = 10 * time.Second
 	// Queued time counts whole kernel ticks, so statements miss about maxWakeUp. Clients notice it from minWakeUp.
 	minWakeUp, maxWakeUp = 100 * time.Microsecond, 4 * time.Millisecond
-	// If no workload dominates a wait, each named one uses at least minMillicores. With the victim, they use
-	// groupMillicores and have groupShare of the wait.
+	// A named workload dominates the wait or uses at least minMillicores. If none dominates, the named ones and the
+	// victim use groupMillicores and have groupShare of the wait.
 	minMillicores, groupMillicores, groupShare = 80, 750, 2.0 / 3
 )
 
@@ -73,20 +73,26 @@ func (d *Detector) judgeCPU(victims []*victim, elapsed time.Duration) {
 	}
 }
 
-// busyTogether returns those of the pods that together keep a CPU busy. On a packed node, a database also waits behind
-// many light pods, and chance decides which of them the samples show.
-func (d *Detector) busyTogether(v *victim, uids []string, behind shares) []string {
-	rates, used := d.ratesOf(state.SharedCPU), shares{}
+// withoutLight omits the pods of workloads that use less than minMillicores, unless they dominate the wait. A database
+// also waits behind light pods, and chance decides which of them the samples show.
+func (d *Detector) withoutLight(v *victim, uids []string, dominates func(uid string) bool) []string {
+	used := shares{}
 	for _, uid := range uids {
-		used[d.workloadOf(v, uid)] += rates[uid][Meter{}]
+		if !dominates(uid) {
+			used[d.workloadOf(v, uid)] += d.ratesOf(state.SharedCPU)[uid][Meter{}]
+		}
 	}
-	uids = slices.DeleteFunc(uids, func(uid string) bool { return used[d.workloadOf(v, uid)] < minMillicores })
+
+	return slices.DeleteFunc(uids, func(uid string) bool { return !dominates(uid) && used[d.workloadOf(v, uid)] < minMillicores })
+}
+
+// busyTogether reports whether the pods and the victim keep a CPU busy, and explain the wait.
+func (d *Detector) busyTogether(v *victim, uids []string, behind shares) bool {
+	rates := d.ratesOf(state.SharedCPU)
 	millicores, wait := rates[v.Pod][Meter{}], behind[v.Pod]
 	for _, uid := range uids {
 		millicores, wait = millicores+rates[uid][Meter{}], wait+behind[uid]
 	}
-	if millicores < groupMillicores || wait < groupShare*behind.total() {
-		return nil
-	}
-	return uids
+
+	return millicores >= groupMillicores && wait >= groupShare*behind.total()
 }

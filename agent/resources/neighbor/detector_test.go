@@ -276,6 +276,21 @@ func TestLightPodsOfAPackedNodeAreNotNamed(t *testing.T) {
 	require.Equal(t, []string{"batch/a"}, s.reported(), "one pod needs no minimum usage")
 }
 
+// A pod with a low CPU limit runs in bursts, which can coincide with the requests of the database.
+func TestLightPodBesideAHeavyOneIsNotNamed(t *testing.T) {
+	for millicores, want := range map[float64][]string{50: {"batch/a"}, 200: {"batch/a", "batch/b"}} {
+		for _, throttle := range []bool{false, true} {
+			s := simulate(state.SharedCPU, 1)
+			s.rules.Throttle = throttle
+			s.demand = shares{"db": 100, "a": 900, "b": millicores}
+			s.oversampled = shares{"b": 250 / millicores}
+
+			s.run(30)
+			require.ElementsMatch(t, want, s.reported(), "%vm, throttle %t", millicores, throttle)
+		}
+	}
+}
+
 func TestCausesOtherThanPods(t *testing.T) {
 	for _, c := range []struct {
 		want     state.WaitCauseKind

@@ -43,6 +43,8 @@ type simulation struct {
 	pooled bool
 	// beforeRead makes the wait for a CPU invisible in the statements.
 	beforeRead bool
+	// oversampled multiplies the shares of pods in the wait for a CPU.
+	oversampled shares
 
 	random   *rand.Rand
 	clock    time.Time
@@ -175,6 +177,10 @@ func (s *simulation) serve(rates shares) {
 	switch s.resource {
 	case state.SharedCPU:
 		spent.RunQueue += wait
+		for uid, factor := range s.oversampled {
+			rates[uid] *= factor
+		}
+
 		s.behind = rates.scaled(float64(s.calls) * wait.Seconds())
 	case state.SharedNetwork:
 		db.RoundTrip = wait

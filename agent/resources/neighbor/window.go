@@ -16,7 +16,7 @@ const (
 	minWait = 150 * time.Millisecond
 	// A workload counts if it has majorPart of the largest share, and its pod if it has minShare of the wait.
 	majorPart, minShare = 1.0 / 3, 0.02
-	// sampledShare of a CPU wait counts beside any larger share, because it is measured, not inferred from usage.
+	// sampledShare of a CPU wait can count beside any larger share, because it is measured, not inferred from usage.
 	sampledShare = 0.15
 	// jointShare is how much of the wait the named pods must have together. It must be leadOverHost times the host's.
 	jointShare, leadOverHost = 0.45, 1.25
@@ -129,9 +129,14 @@ func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
 			uids = append(uids, uid)
 		}
 	}
-	if v.Resource == state.SharedCPU && top < jointShare*total {
-		uids = d.busyTogether(v, uids, s)
+
+	if v.Resource == state.SharedCPU {
+		uids = d.withoutLight(v, uids, func(uid string) bool { return workloads[workload(uid)] >= jointShare*total })
+		if top < jointShare*total && !d.busyTogether(v, uids, s) {
+			return nil, 0
+		}
 	}
+
 	for _, uid := range uids {
 		sum += s[uid]
 	}
