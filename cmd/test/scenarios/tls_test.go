@@ -19,6 +19,7 @@ var (
 	postgresOverTLS = tlsEvidence{"SELECT DISTINCT ssl FROM pg_stat_ssl", "^t$", "no encryption"}
 	mysqlOverTLS    = tlsEvidence{"SHOW STATUS LIKE 'Ssl_version'", `TLSv1\.[23]`, "insecure transport"}
 	mariaDBOverTLS  = tlsEvidence{mysqlOverTLS.statement, mysqlOverTLS.answer, "Access denied"}
+	tidbOverTLS     = tlsEvidence{mysqlOverTLS.statement, mysqlOverTLS.answer, "insecure transport|Access denied"}
 	mongoOverTLS    = tlsEvidence{`{"serverStatus": 1}`, `"transportSecurity":\{[^}]*"1\.[23]":[1-9]`, "closed|reset|EOF"}
 	// Redis does not report the transport of a client, but it has no port without TLS.
 	redisOverTLS = tlsEvidence{"CONFIG GET port\nCONFIG GET tls-port", `^port\s0\stls-port\s6379$`, "closed|reset"}
@@ -58,7 +59,7 @@ func TestDistributedDatabasesRequireTLS(t *testing.T) {
 	l := testbed.Layout{Spec: testbed.Spec{TLS: true}, Replicas: 1}
 	testbed.Run(t, testbed.Options{NoInstall: true, Alone: true}, func(b *testbed.Bed) {
 		b.Together(map[string]func(*testbed.Bed){
-			"tidb":      func(b *testbed.Bed) { mysqlOverTLS.require(b, b.TiDB("bank", l.Spec)) },
+			"tidb":      func(b *testbed.Bed) { tidbOverTLS.require(b, b.TiDB("bank", l.Spec)) },
 			"vitess":    func(b *testbed.Bed) { requireVitessTLS(b, b.Vitess("cards", l)) },
 			"redis":     func(b *testbed.Bed) { requireRedisClusterTLS(b, b.RedisCluster("cache", l)) },
 			"pgbouncer": func(b *testbed.Bed) { requirePgBouncerTLS(b, b.ShardedPostgres("ledger", l)) },

@@ -17,12 +17,10 @@ func (b *Bed) TiDB(name string, s Spec) *Database {
 	b.T.Helper()
 	pod := name + "-tidb-0"
 	security := fmt.Sprintf("[security]\nssl-cert = %q\nssl-key = %q\n", certFile, keyFile)
-	// A reload of the variables can undo a concurrent SET GLOBAL, unless the value is already stored.
-	const storeTLSOnly = " REPLACE INTO mysql.global_variables VALUES ('require_secure_transport', 'ON');"
 	b.check(writeFiles(b.Volume(pod), map[string][]byte{
 		"tidb.toml": []byte("enable-telemetry = false\n" + s.ifTLS(security)),
 		// ALTER USER fails at this stage, because the accounts are not loaded yet.
-		"init.sql": []byte("UPDATE mysql.user SET authentication_string = PASSWORD('any'); FLUSH PRIVILEGES;" + s.ifTLS(storeTLSOnly)),
+		"init.sql": []byte("UPDATE mysql.user SET authentication_string = PASSWORD('any'); FLUSH PRIVILEGES;"),
 	}))
 	s.Memory = cmp.Or(s.Memory, "2Gi")
 	s = s.withHostPath("/sys/fs/cgroup", "/sys/fs/cgroup") // the server exits unless it can read its limits
@@ -34,7 +32,8 @@ func (b *Bed) TiDB(name string, s Spec) *Database {
 		"--log-slow-query=/data/slow.log"
 	db := b.startDatabase(pod, script, s, mysqlClient, tidbPort).AwaitUp()
 	if s.TLS {
-		db.Query("SET GLOBAL require_secure_transport = ON")
+		// TiDB sometimes turns the variable off when it reloads its variables. The account's requirement always holds.
+		db.Query("SET GLOBAL require_secure_transport = ON; ALTER USER root REQUIRE SSL")
 	}
 	return db
 }
