@@ -13,6 +13,8 @@ const (
 	trialFor, verdictSamples, improvedTo = 8 * time.Second, 4, 0.85
 	// The wait for the resource must have fallen to relievedTo, because latency also changes for other reasons.
 	relievedTo = 0.75
+	// A trial that lowers the wait only to easedTo is repeated once, because the neighbor may have grown during it.
+	easedTo = 0.9
 	// The request rate must stay at keptRate, within chanceDeviations standard deviations.
 	keptRate, chanceDeviations = 0.9, 2.5
 	// settleSamples is how many samples a queue gets to drain after a cut.
@@ -31,6 +33,7 @@ const (
 const (
 	notNeeded    = "a cap is not needed at present"
 	notConfirmed = "it was not confirmed, because a trial cap did not clearly help the database"
+	repeating    = "a trial cap helped only a little, and will be repeated"
 	rechecking   = "the cap was released to check that it still helps"
 )
 
@@ -38,6 +41,8 @@ const (
 type control struct {
 	loop
 	failedTrials int
+	// repeated is true until the repetition of a trial has been judged.
+	repeated bool
 	// No new cap starts before blockedUntil, for the reason in blocked.
 	blockedUntil time.Time
 	blocked      string
@@ -92,15 +97,27 @@ func (c *control) try(now time.Time) {
 		}
 	case c.faster(after) && c.keepsThroughput(after):
 		c.confirmed, c.failedTrials, c.victim.window = true, 0, nil
+		c.repeated = false
+	case !c.repeated && c.eased(after) && c.keepsThroughput(after):
+		c.release(now, unusedFor, repeating)
+		c.repeated = true
 	default:
 		c.release(now, clearedFor<<min(c.failedTrials, maxDoublings), notConfirmed)
 		c.failedTrials++
+		c.repeated = false
 	}
 }
 
 func (c *control) faster(s sample) bool {
-	return s.calls > 0 && s.latency() <= improvedTo*c.exposed.latency() &&
-		s.wait/s.calls <= relievedTo*c.exposed.wait/c.exposed.calls
+	return s.latency() <= improvedTo*c.exposed.latency() && c.waitFellTo(s, relievedTo)
+}
+
+func (c *control) eased(s sample) bool {
+	return s.latency() < c.exposed.latency() && c.waitFellTo(s, easedTo)
+}
+
+func (c *control) waitFellTo(s sample, fraction float64) bool {
+	return s.calls > 0 && s.wait/s.calls <= fraction*c.exposed.wait/c.exposed.calls
 }
 
 // keepsThroughput detects a cap that lowers latency by slowing down a client. Requests arrive at random before

@@ -49,6 +49,9 @@ func TestCoincidenceDoesNotConfirmACap(t *testing.T) {
 			change(s)
 			s.run(10)
 			require.Empty(t, s.active, name)
+
+			s.run(20) // a trial can be repeated
+			require.Empty(t, s.active, name)
 			require.Contains(t, s.finding(t).Action, notConfirmed, name)
 		}
 	}

@@ -175,6 +175,28 @@ func TestUselessCapEndsAfterOneTrial(t *testing.T) {
 	}
 }
 
+// A neighbor that grows slowly is first tried while it does little harm, so the effect of its cap is small.
+func TestTrialWithASmallEffectIsRepeatedOnce(t *testing.T) {
+	for want, secondEffect := range map[string]float64{"became faster": 0.5, "not confirmed": 0.82} {
+		for _, r := range cappable {
+			s := simulate(r, 1)
+			s.demand["a"] = 900
+
+			for trial, effect := range []float64{0.82, secondEffect} {
+				for waited := 0; len(s.active) == 0; waited++ {
+					require.Less(t, waited, 15, "trial %d for the %s has not started", trial, r)
+					s.run(1)
+				}
+
+				s.service = time.Duration(effect * float64(s.service+s.overload))
+				s.run(int(trialFor.Seconds()))
+			}
+
+			require.Contains(t, s.finding(t).Action, want, r)
+		}
+	}
+}
+
 func TestCapIsReleasedWhenItStopsHelping(t *testing.T) {
 	s := simulate(state.SharedCPU, 1)
 	s.demand["a"] = 900
