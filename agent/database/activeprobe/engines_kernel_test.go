@@ -63,6 +63,11 @@ func groupOfMySQL(t *testing.T, release string) (primary, secondary *dbserver.Se
 	query(t, members[0], "SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION; SET GLOBAL group_replication_bootstrap_group=OFF")
 	query(t, members[0], mysqlSetup)
 	query(t, members[1], "START GROUP_REPLICATION")
+
+	// The secondary has the probe's account only after its recovery.
+	const ownState = "SELECT member_state FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid"
+	require.Eventually(t, func() bool { return query(t, members[1], ownState) == "ONLINE" }, 5*time.Minute, 100*time.Millisecond)
+
 	return members[0], members[1]
 }
 
