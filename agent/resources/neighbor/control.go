@@ -33,7 +33,7 @@ const (
 const (
 	notNeeded    = "a cap is not needed at present"
 	notConfirmed = "it was not confirmed, because a trial cap did not clearly help the database"
-	repeating    = "a trial cap helped only a little, and will be repeated"
+	repeating    = "the database was only slightly faster during a short trial cap, which may be repeated once"
 	rechecking   = "the cap was released to check that it still helps"
 )
 
