@@ -1,11 +1,13 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
 
@@ -41,7 +43,38 @@ func (w *writer) storeRecords(now time.Time, full, low bool) error {
 			r.NoText = append(r.NoText, x.Key)
 		}
 	}
-	return w.records.Flush(r)
+
+	var listErr error
+	if !full {
+		listErr = w.listNewInstances()
+	}
+
+	flushErr := w.records.Flush(r)
+
+	return cmp.Or(flushErr, listErr)
+}
+
+// listNewInstances stores their identities ahead of their records. The first steps are stored much later, and after a
+// kill, a search could neither find the records nor tell that the agent's downtime concerns them.
+func (w *writer) listNewInstances() error {
+	for _, x := range w.cfg.Book.Identities() {
+		dir := w.disk.dirOf(x.Key)
+		if w.catalog.get(dir).Key != "" {
+			continue
+		}
+
+		err := w.catalog.save(dir, x)
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// hasRecords reports whether the records of an instance need its identity.
+func (a *Archive) hasRecords(x trend.Identity) bool {
+	return a.records != nil && x.Key != "" && a.records.Has(x.Key)
 }
 
 // flushUrgent stores the rare records without waiting for the next round.

@@ -76,3 +76,26 @@ func TestASearchBlamesTheDiskOnlyIfThatHangs(t *testing.T) {
 		require.Equal(t, agentpb.GapUnreadable, reasonWithReadersBusyFor(time.Hour))
 	})
 }
+
+func TestRecordsKeepTheirInstanceAfterAnEarlyKill(t *testing.T) {
+	n := newNode(t, t.TempDir())
+	n.cfg.RecordsBytes = 64 << 20
+	n.start(n.cfg)
+
+	n.seconds = 1 // the next round is four seconds away
+	n.run(2 * time.Second)
+	n.records.Keep(key, record.Record{Time: n.now, Kind: record.KindDDL, Class: record.KindDDL, Drops: true})
+	n.flushUrgent(n.now)
+
+	n.now = n.now.Add(time.Minute)
+	n.start(n.cfg)
+	require.Len(t, n.Identities(), 1, "a search can find the records, even if the pod has ended")
+	require.Equal(t, "orders-0", n.Identities()[0].Owner.Pod)
+
+	n.run(time.Second)
+	require.Equal(t, night, n.Identities()[0].First, "the agent's downtime does not precede the instance")
+
+	n.restart()
+	n.wait(Retention + 2*day)
+	require.Empty(t, n.Identities(), "the instance expires with its records")
+}

@@ -83,13 +83,17 @@ func (r *retention) scan() (all []file, err error) {
 	for _, e := range entries {
 		dir := filepath.Join(r.disk.root, e.Name())
 		files, listErr := listFiles(dir)
-		if err = cmp.Or(err, listErr); len(files) == 0 && listErr == nil {
-			r.hidden.Delete(r.catalog.get(dir).Key)
+		err = cmp.Or(err, listErr)
+
+		r.catalog.load(dir)
+		x := r.catalog.get(dir)
+		if len(files) == 0 && listErr == nil && !r.hasRecords(x) {
+			r.hidden.Delete(x.Key)
 			r.catalog.set(dir, trend.Identity{})
 			err = cmp.Or(err, os.RemoveAll(dir))
 			continue
 		}
-		r.catalog.load(dir)
+
 		used += dirSize
 		for _, f := range files {
 			used += f.size()

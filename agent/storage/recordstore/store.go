@@ -3,7 +3,9 @@ package recordstore
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"hash/maphash"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"sync"
@@ -100,6 +102,12 @@ func (s *Store) Urgent() <-chan struct{} { return s.urgent }
 func (s *Store) Exists() bool {
 	_, err := os.Stat(s.root)
 	return err == nil
+}
+
+// Has reports whether an instance may have records on disk.
+func (s *Store) Has(key string) bool {
+	_, err := os.Stat(s.dirOf(key))
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 func (s *Store) dirOf(key string) string {
