@@ -164,7 +164,9 @@ CREATE VIEW card_view AS TABLE billing.cards; GRANT ALL ON billing.cards TO audi
 		assert.Equal(c, audited, recorded)
 	})
 	b.T.Log(dba.Kubectl("mooring", "records", "--rule", "others", "--group-by", "user,table"))
-	assert.Regexp(b.T, `audit_rule_matches_total\{alert="true"[^}]*rule="others"[^}]*\} 18`, b.Metrics())
+	b.Eventually("the next tick counts the matches", func(c *assert.CollectT) {
+		assert.Regexp(c, `audit_rule_matches_total\{alert="true"[^}]*rule="others"[^}]*\} 18`, b.Metrics())
+	})
 	dba.Await(`(?s)audit rule covers.*rule others.*"ann"`, "mooring", "diagnose", db.Name)
 
 	// The server has never read this page, so it cannot have it in its cache.
