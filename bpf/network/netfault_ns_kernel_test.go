@@ -257,11 +257,11 @@ func TestNamespaceFaultEffects(t *testing.T) {
 	})
 	t.Run("delayed packets survive the removal", func(t *testing.T) {
 		r := inject(t, n, pod.rule(change.NetRule{Delay: 5 * faultDelay}))
+		received := u.received.Load()
 		require.Error(t, u.echo(1, time.Millisecond))
 		require.NoError(t, n.Remove(r))
-		require.NoError(t, u.client.SetReadDeadline(time.Now().Add(replyLimit)))
-		_, err := u.client.Read(make([]byte, 1))
-		require.NoError(t, err)
+		u.awaitReceived(t, received+1)
+		u.countReplies(t) // the reply was not delayed, and the kernel drops what is sent while it deletes the hook
 	})
 	t.Run("corrupted packets do not reach the server", func(t *testing.T) {
 		corrupt := pod.rule(change.NetRule{CorruptPPM: allPackets})

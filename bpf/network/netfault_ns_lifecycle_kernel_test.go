@@ -73,10 +73,12 @@ func TestNamespaceFaultRemoval(t *testing.T) {
 	})
 	t.Run("delayed packets survive the removal by another process", func(t *testing.T) {
 		r := inject(t, n, pod.rule(change.NetRule{Delay: 5 * faultDelay, Ports: u.ports()}))
+		received := u.received.Load()
 		u.burst(t, 20)
 		awaitHits(t, n, r, 20) // a packet can wait in the interface's backlog after it is sent
 		require.NoError(t, newNamespaceFaults(t).Remove(r))
-		u.readReplies(t, 20)
+		u.awaitReceived(t, received+20)
+		u.countReplies(t) // the replies were not delayed, and the kernel drops what is sent while it deletes the hook
 	})
 	t.Run("a partly installed fault is removed", func(t *testing.T) {
 		ipBatch(t, pod.name, "link add "+slotOf(&delay).queueName()+" up type ifb")
