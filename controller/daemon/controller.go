@@ -18,7 +18,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
+	toolscache "k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/events"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
@@ -370,6 +372,13 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 			}
 			indexed = true
 		}
+
+		pods, err := cl.GetCache().GetInformer(ctx, &corev1.Pod{}, cache.BlockUntilSynced(false))
+		if err != nil {
+			return err
+		}
+		c.r.Kube.PodStore = pods.(toolscache.SharedIndexInformer).GetStore()
+
 		return c.source.Register(ctx, cl.GetCache())
 	})
 }

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	toolscache "k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -43,6 +44,8 @@ type Client struct {
 	// Live reads from the API server, for decisions that a stale cache must not affect.
 	Live   client.Reader
 	Events events.EventRecorder
+	// PodStore has the pods of the cache, if Client reads from one.
+	PodStore toolscache.Store
 	// UseEndpoints routes Services with Endpoints instead of EndpointSlices, which require Kubernetes 1.21.
 	UseEndpoints bool
 	// WebhooksNeedEndpoints is set before Kubernetes 1.34, where an API server with --enable-aggregator-routing

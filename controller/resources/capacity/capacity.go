@@ -62,5 +62,5 @@ func (s Service) Answer(ctx context.Context, namespace string, spec v1alpha1.Dia
 		o.statuses[node] = status.Reply
 	}
 
-	return o.build(), nil
+	return o.build(ctx)
 }

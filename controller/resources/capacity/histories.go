@@ -15,51 +15,59 @@ type charted struct {
 	trend trends.Series
 }
 
-// histories returns the daily peaks of the instances and volumes that fill first.
-func histories(hosts []*host) []query.UsageHistory {
-	var all []charted
+// histories has the instances and volumes that fill first, in that order.
+type histories []charted
 
-	add := func(kind, name string, resource query.Resource, usage query.Usage, trend trends.Series) {
-		if trend.Days() < 2 || usage.Capacity == 0 {
-			return
-		}
-
-		c := charted{trend: trend}
-		c.Kind = kind
-		c.Name = name
-		c.Resource = resource
-		c.Usage = usage
-
-		all = append(all, c)
+func (all *histories) addHost(h *host) {
+	for _, in := range h.instances {
+		all.add("instance", in.row.Name(), query.ResourceCPU, in.row.CPU, in.trend.CPU)
+		all.add("instance", in.row.Name(), query.ResourceMemory, in.row.Memory, in.trend.Memory)
 	}
 
-	for _, h := range hosts {
-		for _, in := range h.instances {
-			add("instance", in.row.Name(), query.ResourceCPU, in.row.CPU, in.trend.CPU)
-			add("instance", in.row.Name(), query.ResourceMemory, in.row.Memory, in.trend.Memory)
-		}
+	for _, v := range h.volumes {
+		all.add("volume", v.row.Name(), query.ResourceStorage, v.row.Storage, v.trend)
+	}
 
-		for _, v := range h.volumes {
-			add("volume", v.row.Name(), query.ResourceStorage, v.row.Storage, v.trend)
+	slices.SortStableFunc(*all, func(a, b charted) int { return a.Usage.CompareUrgency(b.Usage) })
+
+	first := (*all)[:0]
+
+	for _, c := range *all {
+		if len(first) < maxHistories && !slices.ContainsFunc(first, c.sameTrend) {
+			first = append(first, c)
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b charted) int { return a.Usage.CompareUrgency(b.Usage) })
+	*all = first
+}
 
-	var first []query.UsageHistory
+func (all *histories) add(kind, name string, resource query.Resource, usage query.Usage, trend trends.Series) {
+	if trend.Days() < 2 || usage.Capacity == 0 {
+		return
+	}
 
-	// The members of a shard have the same trend, so the first one stands for all.
-	var shown []*int32
+	c := charted{trend: trend}
+	c.Kind = kind
+	c.Name = name
+	c.Resource = resource
+	c.Usage = usage
 
+	*all = append(*all, c)
+}
+
+// rows returns the daily peaks.
+func (all histories) rows() []query.UsageHistory {
+	var rows []query.UsageHistory
 	for _, c := range all {
-		identity := &c.trend.Values[0]
-		if len(first) < maxHistories && !slices.Contains(shown, identity) {
-			shown = append(shown, identity)
-			first = append(first, c.history())
-		}
+		rows = append(rows, c.history())
 	}
 
-	return first
+	return rows
+}
+
+// sameTrend is true for the members of a shard, of which the first one stands for all.
+func (c charted) sameTrend(other charted) bool {
+	return &c.trend.Values[0] == &other.trend.Values[0]
 }
 
 func (c charted) history() query.UsageHistory {

@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -40,46 +41,67 @@ func (o *overview) visible(namespace string) bool {
 	return o.namespace == "" || o.namespace == namespace
 }
 
-func (o *overview) build() *query.Capacity {
+// build reduces one node after another, so that its memory follows the reply instead of the fleet.
+func (o *overview) build(ctx context.Context) (*query.Capacity, error) {
 	reply := &query.Capacity{
-		Time:      o.now.UTC().Truncate(time.Second),
-		Instances: []query.InstanceCapacity{},
-		Volumes:   []query.VolumeCapacity{},
-		Silent:    map[string]string{},
+		Time:   o.now.UTC().Truncate(time.Second),
+		Silent: map[string]string{},
 	}
 
-	var hosts []*host
+	instances := leaders[query.InstanceCapacity]{limit: maxRows, compare: compareInstances}
+	volumes := leaders[query.VolumeCapacity]{limit: maxRows, compare: compareVolumes}
+	pools := poolPlaces{}
+	pairs := newPairSearch()
+
+	var charts histories
+
+	for h := range o.hosts {
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+
+		for _, in := range h.instances {
+			instances.add(in.row)
+		}
+
+		for _, v := range h.volumes {
+			volumes.add(v.row)
+		}
+
+		if o.namespace == "" {
+			pools.addHost(h)
+			addNodePlaces(reply, h, o.now)
+		}
+
+		pairs.addHost(h)
+		charts.addHost(h)
+		o.addSilent(reply, h)
+	}
+
+	reply.Instances = instances.sorted()
+	reply.Volumes = volumes.sorted()
+	reply.Omitted = instances.omitted + volumes.omitted
+	reply.Pools = pools.finish(o.now)
+	reply.Colliding = pairRows(pairs.colliding)
+	reply.Complementary = pairRows(pairs.complementary())
+	reply.Histories = charts.rows()
+	reply.Unmeasured = o.unmeasured()
+
+	sortPlaces(reply)
+
+	return reply, nil
+}
+
+// hosts yields the selected nodes that have an agent or a pool.
+func (o *overview) hosts(yield func(*host) bool) {
 	for _, node := range o.cluster.Nodes {
 		_, silent := o.silent[node.Name]
 		hasAgent := silent || o.statuses[node.Name] != nil
 
-		if o.selects(node) && (hasAgent || node.Pool != nil) {
-			hosts = append(hosts, o.newHost(node))
+		if o.selects(node) && (hasAgent || node.Pool != nil) && !yield(o.newHost(node)) {
+			return
 		}
 	}
-
-	for _, h := range hosts {
-		for _, in := range h.instances {
-			reply.Instances = append(reply.Instances, in.row)
-		}
-
-		for _, v := range h.volumes {
-			reply.Volumes = append(reply.Volumes, v.row)
-		}
-	}
-
-	if o.namespace == "" {
-		o.addPlaces(reply, hosts)
-	}
-
-	reply.Colliding = collidingPairs(hosts)
-	reply.Complementary = complementaryPairs(hosts)
-	reply.Histories = histories(hosts)
-
-	o.addGaps(reply, hosts)
-	sortRows(reply)
-
-	return reply
 }
 
 // host is a node, with the instances and volumes that the user may see.
@@ -113,20 +135,23 @@ func (o *overview) newHost(node *fit.Node) *host {
 	return h
 }
 
-// addGaps lists the nodes and pods without data. A namespace's user learns only of the nodes of its own pods.
-func (o *overview) addGaps(reply *query.Capacity, hosts []*host) {
-	for _, h := range hosts {
-		_, silent := o.silent[h.node.Name]
-		ownPod := func(pod *fit.Pod) bool { return pod.Namespace == o.namespace }
+// addSilent lists a node without data. A namespace's user learns only of the nodes of its own pods.
+func (o *overview) addSilent(reply *query.Capacity, h *host) {
+	_, silent := o.silent[h.node.Name]
+	ownPod := func(pod *fit.Pod) bool { return pod.Namespace == o.namespace }
 
-		if silent && (o.namespace == "" || slices.ContainsFunc(h.node.Pods, ownPod)) {
-			reply.Silent[h.node.Name] = o.silent[h.node.Name]
-		}
-
-		if slices.ContainsFunc(h.instances, func(in *instance) bool { return in.status.GetProfile() == nil }) {
-			reply.Silent[h.node.Name] = "the agent is older than the controller, and reports no peaks"
-		}
+	if silent && (o.namespace == "" || slices.ContainsFunc(h.node.Pods, ownPod)) {
+		reply.Silent[h.node.Name] = o.silent[h.node.Name]
 	}
+
+	if slices.ContainsFunc(h.instances, func(in *instance) bool { return in.status.GetProfile() == nil }) {
+		reply.Silent[h.node.Name] = "the agent is older than the controller, and reports no peaks"
+	}
+}
+
+// unmeasured lists the members that no agent reports.
+func (o *overview) unmeasured() []string {
+	var pods []string
 
 	for _, database := range o.cluster.Databases {
 		if !o.visible(database.Policy.Namespace) {
@@ -136,12 +161,14 @@ func (o *overview) addGaps(reply *query.Capacity, hosts []*host) {
 		for _, member := range database.Members {
 			pod := member.Pod
 			if database.Instances[pod.Name] == nil && o.selects(o.cluster.Node(pod.Spec.NodeName)) {
-				reply.Unmeasured = append(reply.Unmeasured, pod.Namespace+"/"+pod.Name)
+				pods = append(pods, pod.Namespace+"/"+pod.Name)
 			}
 		}
 	}
 
-	slices.Sort(reply.Unmeasured)
+	slices.Sort(pods)
+
+	return pods
 }
 
 // firstToFill returns the more urgent of CPU and memory.
@@ -153,22 +180,18 @@ func firstToFill(cpu, memory query.Usage) query.Usage {
 	return cpu
 }
 
-func sortRows(reply *query.Capacity) {
+func sortPlaces(reply *query.Capacity) {
 	for _, places := range [][]query.PlaceCapacity{reply.Pools, reply.Nodes, reply.NUMANodes} {
 		slices.SortStableFunc(places, func(a, b query.PlaceCapacity) int {
 			return firstToFill(a.CPU, a.Memory).CompareUrgency(firstToFill(b.CPU, b.Memory))
 		})
 	}
+}
 
-	slices.SortStableFunc(reply.Instances, func(a, b query.InstanceCapacity) int {
-		return firstToFill(a.CPU, a.Memory).CompareUrgency(firstToFill(b.CPU, b.Memory))
-	})
+func compareInstances(a, b *query.InstanceCapacity) int {
+	return firstToFill(a.CPU, a.Memory).CompareUrgency(firstToFill(b.CPU, b.Memory))
+}
 
-	slices.SortStableFunc(reply.Volumes, func(a, b query.VolumeCapacity) int {
-		return a.Storage.CompareUrgency(b.Storage)
-	})
-
-	reply.Omitted = max(0, len(reply.Instances)-maxRows) + max(0, len(reply.Volumes)-maxRows)
-	reply.Instances = reply.Instances[:min(len(reply.Instances), maxRows)]
-	reply.Volumes = reply.Volumes[:min(len(reply.Volumes), maxRows)]
+func compareVolumes(a, b *query.VolumeCapacity) int {
+	return a.Storage.CompareUrgency(b.Storage)
 }

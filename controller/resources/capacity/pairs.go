@@ -128,65 +128,86 @@ func (p pair) saved() float64 {
 	return p.a.peak + p.b.peak - p.combined
 }
 
-// collidingPairs returns neighbors that are busiest at the same hour, starting with the largest overlap.
-func collidingPairs(hosts []*host) []query.PeakPair {
-	var found []pair
-
-	for _, h := range hosts {
-		for _, p := range pairsOf(candidatesOf(h.instances)) {
-			// A small peak saves little beside a large one at any hour, so it must also be close to its own maximum.
-			if p.saved() < collideShare*(p.a.peak+p.b.peak) && p.saved() < complementShare*p.b.peak {
-				found = append(found, p)
-			}
-		}
-	}
-
-	return best(found, func(p pair) float64 { return p.b.peak - p.saved() })
+// overlap returns the millicores of the smaller peak that coincide with the larger one.
+func (p pair) overlap() float64 {
+	return p.b.peak - p.saved()
 }
 
-// complementaryPairs returns instances of one pool that are busy at different hours, starting with the largest saving.
-func complementaryPairs(hosts []*host) []query.PeakPair {
-	pools := map[string][]*instance{}
+// pairSearch keeps the instances of the nodes so far that can be part of the result.
+type pairSearch struct {
+	// colliding has neighbors that are busiest at the same hour, starting with the largest overlap.
+	colliding []pair
+	// byPool has the instances with the largest peaks.
+	byPool map[string][]*instance
+}
 
-	for _, h := range hosts {
-		for _, in := range h.instances {
-			// A replica must be able to take the load of its primary, which its own profile does not show.
-			if !in.isReplica() {
-				pools[h.node.PoolName()] = append(pools[h.node.PoolName()], in)
-			}
+func newPairSearch() *pairSearch {
+	return &pairSearch{byPool: map[string][]*instance{}}
+}
+
+func (s *pairSearch) addHost(h *host) {
+	for _, p := range pairsOf(candidatesOf(h.instances)) {
+		// A small peak saves little beside a large one at any hour, so it must also be close to its own maximum.
+		if p.saved() < collideShare*(p.a.peak+p.b.peak) && p.saved() < complementShare*p.b.peak {
+			s.colliding = append(s.colliding, p)
 		}
 	}
 
+	s.colliding = best(s.colliding, pair.overlap)
+
+	// A replica must be able to take the load of its primary, which its own profile does not show.
+	pool := h.node.PoolName()
+	instances := slices.DeleteFunc(slices.Concat(s.byPool[pool], h.instances), (*instance).isReplica)
+
+	s.byPool[pool] = nil
+	for _, c := range candidatesOf(instances) {
+		s.byPool[pool] = append(s.byPool[pool], c.instance)
+	}
+}
+
+// complementary returns instances of one pool that are busy at different hours, starting with the largest saving.
+func (s *pairSearch) complementary() []pair {
 	var found []pair
 
-	for _, instances := range pools {
+	for _, instances := range s.byPool {
 		for _, p := range pairsOf(candidatesOf(instances)) {
 			if p.saved() >= complementShare*(p.a.peak+p.b.peak) && !p.a.sameCluster(p.b) {
 				found = append(found, p)
 			}
 		}
+
+		found = best(found, pair.saved)
 	}
 
-	return best(found, pair.saved)
+	return found
 }
 
-// best returns the pairs with the highest score. It lists each instance once.
-func best(pairs []pair, score func(pair) float64) []query.PeakPair {
+// best keeps the pairs with the highest score, and each instance once.
+func best(pairs []pair, score func(pair) float64) []pair {
 	slices.SortStableFunc(pairs, func(x, y pair) int {
 		return cmp.Or(cmp.Compare(score(y), score(x)), cmp.Compare(x.a.row.Pod, y.a.row.Pod))
 	})
 
-	var rows []query.PeakPair
+	kept := pairs[:0]
 	listed := map[*instance]bool{}
 
 	for _, p := range pairs {
-		if listed[p.a.instance] || listed[p.b.instance] || len(rows) == maxPairs {
+		if listed[p.a.instance] || listed[p.b.instance] || len(kept) == maxPairs {
 			continue
 		}
 
 		listed[p.a.instance] = true
 		listed[p.b.instance] = true
+		kept = append(kept, p)
+	}
 
+	return kept
+}
+
+func pairRows(pairs []pair) []query.PeakPair {
+	var rows []query.PeakPair
+
+	for _, p := range pairs {
 		rows = append(rows, query.PeakPair{
 			Peaks:              [2]query.WeeklyPeak{p.a.weeklyPeak(), p.b.weeklyPeak()},
 			CombinedMillicores: int64(p.combined),

@@ -34,32 +34,39 @@ func newPlace(name string) *place {
 	return p
 }
 
-func (o *overview) addPlaces(reply *query.Capacity, hosts []*host) {
-	pools := map[string]*place{}
+// poolPlaces is by the name of the pool.
+type poolPlaces map[string]*place
 
-	for _, h := range hosts {
-		pool := h.node.PoolName()
-		if pools[pool] == nil {
-			pools[pool] = newPlace(pool)
-		}
-
-		pools[pool].addHost(h)
-
-		node := newPlace(h.node.Name)
-		node.row.Pool = pool
-		node.addHost(h)
-		reply.Nodes = append(reply.Nodes, node.finish(o.now))
-
-		// A single NUMA node is the node itself.
-		if len(h.status.GetNodes()) > 1 {
-			for _, numa := range h.status.GetNodes() {
-				reply.NUMANodes = append(reply.NUMANodes, numaPlace(h, numa).finish(o.now))
-			}
-		}
+func (pools poolPlaces) addHost(h *host) {
+	name := h.node.PoolName()
+	if pools[name] == nil {
+		pools[name] = newPlace(name)
 	}
 
+	pools[name].addHost(h)
+}
+
+func (pools poolPlaces) finish(now time.Time) []query.PlaceCapacity {
+	var rows []query.PlaceCapacity
 	for _, name := range slices.Sorted(maps.Keys(pools)) {
-		reply.Pools = append(reply.Pools, pools[name].finish(o.now))
+		rows = append(rows, pools[name].finish(now))
+	}
+
+	return rows
+}
+
+// addNodePlaces adds the rows of a node and its NUMA nodes.
+func addNodePlaces(reply *query.Capacity, h *host, now time.Time) {
+	node := newPlace(h.node.Name)
+	node.row.Pool = h.node.PoolName()
+	node.addHost(h)
+	reply.Nodes = append(reply.Nodes, node.finish(now))
+
+	// A single NUMA node is the node itself.
+	if len(h.status.GetNodes()) > 1 {
+		for _, numa := range h.status.GetNodes() {
+			reply.NUMANodes = append(reply.NUMANodes, numaPlace(h, numa).finish(now))
+		}
 	}
 }
 

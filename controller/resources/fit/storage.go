@@ -46,8 +46,8 @@ type Storage struct {
 func newStorage(c *Cluster, o StorageObjects) *Storage {
 	s := &Storage{
 		forbidden:    o.Forbidden,
-		claims:       map[types.NamespacedName]*corev1.PersistentVolumeClaim{},
-		volumes:      map[string]*corev1.PersistentVolume{},
+		claims:       make(map[types.NamespacedName]*corev1.PersistentVolumeClaim, len(o.Claims)),
+		volumes:      make(map[string]*corev1.PersistentVolume, len(o.Volumes)),
 		classes:      map[string]*storagev1.StorageClass{},
 		tracked:      map[string]bool{},
 		attachLimits: map[string]map[string]int{},

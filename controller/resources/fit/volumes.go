@@ -262,8 +262,7 @@ func (s *Search) drivers(n *Node, unbound []*corev1.PersistentVolumeClaim, kept 
 
 func (s *Search) checkAttachLimits(n *Node, unbound []*corev1.PersistentVolumeClaim, kept []*boundClaim) query.FitAnswer {
 	for _, b := range kept {
-		source := &b.volume.Spec.PersistentVolumeSource
-		if source.AWSElasticBlockStore != nil || source.GCEPersistentDisk != nil || source.AzureDisk != nil || source.Cinder != nil {
+		if isInTreeCloudVolume(&b.volume.Spec.PersistentVolumeSource) {
 			return unknown("Mooring cannot check how many in-tree cloud volumes a node can attach")
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -135,12 +134,12 @@ func (r Reader) instances(ctx context.Context, namespace, pod string) ([]page.In
 	if err != nil {
 		return nil, err
 	}
-	var pods corev1.PodList
-	if err := r.Kube.List(ctx, &pods, client.InNamespace(namespace), kube.NoCopy); err != nil {
-		return nil, fmt.Errorf("list pods: %w", err)
+	pods, err := r.Kube.Pods(ctx, namespace)
+	if err != nil {
+		return nil, err
 	}
-	for i := range pods.Items {
-		if p := &pods.Items[i]; pod == "" || p.Name == pod {
+	for _, p := range pods {
+		if pod == "" || p.Name == pod {
 			all = append(all, r.undeclared(p)...)
 		}
 	}
@@ -185,6 +184,7 @@ func (r Reader) declared(ctx context.Context, namespace, pod string) (all []page
 			continue
 		}
 		members, err := inventory.Members(ctx, r.Kube, p)
+		err = cmp.Or(err, ctx.Err())
 		if err != nil {
 			return nil, err
 		}

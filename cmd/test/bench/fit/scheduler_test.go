@@ -29,6 +29,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/test/kit/apiserver"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	mooringkube "github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 )
@@ -65,7 +66,9 @@ func TestARealSchedulerAgreesOnWhatFits(t *testing.T) {
 
 	read, err := clusters.ReadObjects(t.Context(), kube)
 	require.NoError(t, err)
-	read.Pods, err = clusters.ReadPods(t.Context(), kube)
+	pods, err := (&mooringkube.Client{Client: kube}).Pods(t.Context(), "")
+	require.NoError(t, err)
+	read.Pods, err = clusters.ConvertPods(pods)
 	require.NoError(t, err)
 	plan := fit.NewPlan(fit.NewCluster(read))
 

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -29,10 +31,15 @@ type Database struct {
 	Instances map[string]*agentpb.Instance
 }
 
-func (r *Reader) readDatabases(ctx context.Context) ([]Database, error) {
+func (r *Reader) readDatabases(ctx context.Context, pods []*corev1.Pod) ([]Database, error) {
 	policies, err := r.inventory.Policies(ctx, "", kube.NoCopy)
 	if err != nil {
 		return nil, err
+	}
+
+	cached := make(map[types.UID]*corev1.Pod, len(pods))
+	for _, pod := range pods {
+		cached[pod.UID] = pod
 	}
 
 	databases := make([]Database, len(policies))
@@ -47,6 +54,7 @@ func (r *Reader) readDatabases(ctx context.Context) ([]Database, error) {
 		if err != nil {
 			return nil, err
 		}
+		shareCachedPods(members, cached)
 		r.inventory.AddProbeResults(d.Policy, members)
 		d.Members = inventory.WithMissing(d.Policy, members)
 		d.Instances = map[string]*agentpb.Instance{}
@@ -60,6 +68,16 @@ func (r *Reader) readDatabases(ctx context.Context) ([]Database, error) {
 		}
 	}
 	return databases, nil
+}
+
+// shareCachedPods frees the members' copies of their pods, which would be a quarter of a snapshot.
+func shareCachedPods(members []inventory.Member, cached map[types.UID]*corev1.Pod) {
+	for i, m := range members {
+		pod := cached[m.Pod.UID]
+		if pod != nil && pod.Name == m.Pod.Name && pod.ResourceVersion == m.Pod.ResourceVersion {
+			members[i].Pod = pod
+		}
+	}
 }
 
 func (r *Reader) addPools(ctx context.Context, nodes []*fit.Node) error {

@@ -7,25 +7,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/singleflight"
-	corev1 "k8s.io/api/core/v1"
-	storagev1 "k8s.io/api/storage/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
-	"github.com/mooring-dev/mooring/controller/resources/fit/podspec"
 )
 
 const (
-	readTimeout = 20 * time.Second
+	readTimeout = time.Minute
 	// A snapshot is reused for a time that grows with its size, so that no caller can keep the controller or the API
 	// server busy. A cluster with up to cheapObjects is read every time.
 	cheapObjects   = 500
@@ -118,12 +109,17 @@ func (r *Reader) read(ctx context.Context) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	objects.Pods, err = ReadPods(ctx, r.kube)
+
+	pods, err := r.kube.Pods(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	objects.Pods, err = ConvertPods(pods)
 	if err != nil {
 		return nil, err
 	}
 
-	s.Databases, err = r.readDatabases(ctx)
+	s.Databases, err = r.readDatabases(ctx, pods)
 	if err != nil {
 		return nil, err
 	}
@@ -141,96 +137,4 @@ func (r *Reader) read(ctx context.Context) (*Snapshot, error) {
 	size := len(objects.Nodes) + len(objects.Pods) + len(objects.Storage.Claims) + len(objects.Storage.Volumes)
 	s.reuse = time.Duration(size-cheapObjects) * reusePerObject
 	return s, nil
-}
-
-// ReadPods lists the pods that have not terminated. The reader may be the controller's cache.
-func ReadPods(ctx context.Context, reader client.Reader, options ...client.ListOption) ([]*fit.Pod, error) {
-	var list corev1.PodList
-	err := reader.List(ctx, &list, options...)
-	if err != nil {
-		return nil, fmt.Errorf("list pods: %w", err)
-	}
-
-	var pods []*fit.Pod
-	for i := range list.Items {
-		if kube.PodTerminated(&list.Items[i]) {
-			continue
-		}
-		pod, err := podspec.Unpack(&list.Items[i])
-		if err != nil {
-			return nil, err
-		}
-
-		converted := fit.NewPod(pod)
-		converted.Ready = kube.PodReady(&list.Items[i])
-		pods = append(pods, converted)
-	}
-	return pods, nil
-}
-
-// ReadObjects reads everything except pods from the API server, because the controller does not cache it.
-func ReadObjects(ctx context.Context, live client.Reader) (fit.Objects, error) {
-	var (
-		nodes      corev1.NodeList
-		namespaces corev1.NamespaceList
-		claims     corev1.PersistentVolumeClaimList
-		volumes    corev1.PersistentVolumeList
-		classes    storagev1.StorageClassList
-		drivers    storagev1.CSIDriverList
-		csiNodes   storagev1.CSINodeList
-		capacities storagev1.CSIStorageCapacityList
-		forbidden  atomic.Bool
-		lists      errgroup.Group
-	)
-	lists.Go(func() error { return list(ctx, live, &nodes) })
-	for _, optional := range []client.ObjectList{&namespaces, &claims, &volumes, &classes, &drivers, &csiNodes, &capacities} {
-		lists.Go(func() error {
-			err := list(ctx, live, optional)
-			switch {
-			case apierrors.IsForbidden(err):
-				forbidden.Store(true)
-			case meta.IsNoMatchError(err), apierrors.IsNotFound(err): // an older Kubernetes lacks the kind
-			default:
-				return err
-			}
-			return nil
-		})
-	}
-	err := lists.Wait()
-	if err != nil {
-		return fit.Objects{}, err
-	}
-
-	objects := fit.Objects{
-		Namespaces: namespaces.Items,
-		Storage: fit.StorageObjects{
-			Forbidden:  forbidden.Load(),
-			Claims:     claims.Items,
-			Volumes:    volumes.Items,
-			Classes:    classes.Items,
-			Drivers:    drivers.Items,
-			CSINodes:   csiNodes.Items,
-			Capacities: capacities.Items,
-		},
-	}
-	for i := range nodes.Items {
-		objects.Nodes = append(objects.Nodes, fit.NewNode(&nodes.Items[i]))
-	}
-	return objects, nil
-}
-
-// FromWatchCache makes the API server answer a list from its memory. Otherwise it may read every object from etcd.
-func FromWatchCache() client.ListOption {
-	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
-}
-
-func list(ctx context.Context, live client.Reader, into client.ObjectList) error {
-	err := live.List(ctx, into, FromWatchCache())
-	if err != nil {
-		return fmt.Errorf("read %T: %w", into, err)
-	}
-	return meta.EachListItem(into, func(item runtime.Object) error {
-		item.(client.Object).SetManagedFields(nil)
-		return nil
-	})
 }
