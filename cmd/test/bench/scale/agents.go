@@ -171,8 +171,9 @@ type node struct {
 	instances []*agentpb.Instance
 	faults    []*agentpb.Fault
 	// sizes are the millicores of pods that were resized, by uid.
-	sizes  map[string]int64
-	leases map[string]*time.Timer
+	sizes    map[string]int64
+	leases   map[string]*time.Timer
+	renewals renewals
 	// connections is how often a controller began to listen.
 	connections int
 	// news is closed at the next change.
@@ -348,6 +349,7 @@ func (n *node) fault(r *agentpb.ApplyRequest) *agentpb.ApplyReply {
 
 // renew has f end when nothing more is heard of it for so long.
 func (n *node) renew(f *agentpb.Fault, lease *durationpb.Duration) {
+	n.renewals.record(f.GetUid())
 	if n.leases == nil {
 		n.leases = map[string]*time.Timer{}
 	}
@@ -371,6 +373,14 @@ func (n *node) end(f *agentpb.Fault, reason string) {
 	}
 	f.Phase, f.Reason, f.Verified, f.Ended = "ended", reason, true, timestamppb.Now()
 	n.changed()
+}
+
+// forgetFaults drops the faults of earlier measurements.
+func (n *node) forgetFaults() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	n.faults = nil
 }
 
 // declared says whether the agent goes by a policy with all of its node's pods.

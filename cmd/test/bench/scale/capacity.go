@@ -95,9 +95,39 @@ func (m *measurement) capacity(ctx context.Context) error {
 	return nil
 }
 
+// capacityMemory measures how far one overview raises the resident memory of the leader.
+func (m *measurement) capacityMemory(ctx context.Context) error {
+	err := forgetHighest(m.leader.PID())
+	if err != nil {
+		return err
+	}
+
+	before, err := highest(m.leader.PID())
+	if err != nil {
+		return err
+	}
+
+	result, err := m.readCapacity(ctx)
+	if err != nil {
+		return err
+	}
+	if len(result.Nodes) != len(m.nodes) {
+		return fmt.Errorf("the capacity has %d nodes", len(result.Nodes))
+	}
+
+	peak, err := highest(m.leader.PID())
+	if err != nil {
+		return err
+	}
+
+	m.note("peak memory at a start", m.starts[0].peakBytes/mebibyte, "MiB")
+	m.most("memory that one capacity -A adds", (peak-before)/mebibyte, "MiB", 100)
+	return nil
+}
+
 func (m *measurement) readCapacity(ctx context.Context) (*query.Capacity, error) {
 	out, err := rig.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"),
-		"kube", "capacity", "-A", "-o", "json", "--kubeconfig", m.api.Kubeconfig))
+		"kube", "capacity", "-A", "-o", "json", "--kubeconfig", m.kubeconfig))
 	if err != nil {
 		return nil, err
 	}

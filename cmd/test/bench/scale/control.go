@@ -51,3 +51,13 @@ func until(ctx context.Context, limit time.Duration, ask func(context.Context) e
 		}
 	}
 }
+
+// rest lets time pass.
+func rest(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(d):
+		return nil
+	}
+}

@@ -47,7 +47,9 @@ type crowd struct {
 	// others is how many pods each node has that are no databases.
 	others   int
 	policies int
-	kube     client.WithWatch
+	// kube uses kubeconfig.
+	kube       client.WithWatch
+	kubeconfig string
 }
 
 // newCrowd lays out database clusters of five, whose members are far apart.
@@ -70,9 +72,23 @@ func newCrowd(nodes, perNode, others int) *crowd {
 	return c
 }
 
+// newSmallCrowd is small enough for a real API server.
+func newSmallCrowd(nodes int) *crowd {
+	const instances, others = 5, 20
+	return newCrowd(nodes, instances, others)
+}
+
+func nodeRoom() corev1.ResourceList {
+	return corev1.ResourceList{
+		corev1.ResourceCPU:    *resource.NewQuantity(nodeCPUs, resource.DecimalSI),
+		corev1.ResourceMemory: *resource.NewQuantity(nodeMemory, resource.BinarySI),
+		corev1.ResourcePods:   resource.MustParse("110"),
+	}
+}
+
 func namespace(policy int) string { return fmt.Sprintf("team-%03d", policy) }
 
-// database is a pod of about the size that operators make.
+// database is the outline of an instance's pod, which a bank completes.
 func database(namespace, name, cluster, role, node string) *corev1.Pod {
 	limits := corev1.ResourceList{corev1.ResourceCPU: *resource.NewQuantity(cpus, resource.DecimalSI), corev1.ResourceMemory: resource.MustParse("16Gi")}
 	p := &corev1.Pod{
@@ -122,6 +138,7 @@ func (c *crowd) connect(kubeconfig string) error {
 	if err != nil {
 		return fmt.Errorf("read kubeconfig: %w", err)
 	}
+	c.kubeconfig = kubeconfig
 	config.QPS = -1
 	log.SetLogger(logr.Discard())
 	scheme := runtime.NewScheme()
@@ -151,10 +168,7 @@ func (c *crowd) settle(ctx context.Context) error {
 		byName[n.name] = n
 	}
 	// The API server resizes no pod beyond what its node has.
-	room := corev1.ResourceList{
-		corev1.ResourceCPU: *resource.NewQuantity(nodeCPUs, resource.DecimalSI), corev1.ResourceMemory: *resource.NewQuantity(nodeMemory, resource.BinarySI),
-		corev1.ResourcePods: resource.MustParse("110"),
-	}
+	room := nodeRoom()
 	if err := c.write(ctx, len(c.nodes), func(i int) error {
 		return c.kube.Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: c.nodes[i].name}, Status: corev1.NodeStatus{Capacity: room, Allocatable: room}})
 	}); err != nil {

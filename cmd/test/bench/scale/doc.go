@@ -1,9 +1,7 @@
-// Command scale measures the controller in clusters of many nodes: a real etcd, a real
-// API server and the controller as it is shipped, with pretended agents that speak the
-// agents' protocol over mutual TLS, each on a loopback address of its own.
+// Command scale measures the controller in a cluster like a bank's. The controller runs as it is shipped, under the
+// limits of its manifest. Pretended agents speak the agents' protocol over mutual TLS, each on a loopback address of its
+// own. Mooring's resources are in a real API server, and package replay serves the pods and the other numerous kinds.
 //
-// For each size it measures how long a cold start takes until every node has what it is
-// to have, what the controller costs while nothing happens and in a storm of events, how
-// soon an experiment is in force on many targets, whether its faults outlive the death of the
-// controller that leads, and how soon every fault in the cluster can be ended. All share the processors of this machine: elsewhere the times can be shorter.
+// The table in rows.go lists the measurements. With --kills, the command instead kills the controller again and again, in
+// a small cluster that is wholly in the API server.
 package main

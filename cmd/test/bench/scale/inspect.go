@@ -56,10 +56,10 @@ func shardLoad() *agentpb.ShardLoad {
 }
 
 // inspect times the plugin's inspection of all clusters, and checks that their scores are exported.
-func (m *measurement) inspect(ctx context.Context, leader *instance) error {
+func (m *measurement) inspect(ctx context.Context) error {
 	start := time.Now()
 	out, err := rig.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"),
-		"kube", "inspect", "-A", "-o", "json", "--kubeconfig", m.api.Kubeconfig))
+		"kube", "inspect", "-A", "-o", "json", "--kubeconfig", m.kubeconfig))
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (m *measurement) inspect(ctx context.Context, leader *instance) error {
 		return fmt.Errorf("only %d of %d clusters were inspected with measurements", measured, want)
 	}
 	return until(ctx, patience, func(ctx context.Context) error {
-		metrics, err := scrape(ctx, leader.metrics)
+		metrics, err := scrape(ctx, m.leader.metrics)
 		if n := strings.Count(metrics, "\nmooring_controller_inspection_score{"); err == nil && n != want {
 			return errors.Join(fmt.Errorf("%d of %d scores are exported", n, want), rest(ctx, time.Second))
 		}

@@ -42,7 +42,7 @@ func (m *measurement) kill(ctx context.Context, times int) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		if err := t.kubelets.work(ctx); err != nil {
+		if err := t.kubelets.work(ctx, namespace(0)); err != nil {
 			cancel(err)
 		}
 	}()

@@ -42,11 +42,11 @@ func (c *crowd) kubelets() *kubelets {
 	return k
 }
 
-// work goes on until ctx ends, or returns what keeps it from that.
-func (k *kubelets) work(ctx context.Context) error {
+// work serves one namespace. It goes on until ctx ends, or returns what keeps it from that.
+func (k *kubelets) work(ctx context.Context, namespace string) error {
 	// What the API server has in memory is enough: it tells what happens from there on.
 	var pods corev1.PodList
-	if err := k.kube.List(ctx, &pods, client.InNamespace(namespace(0)), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}); err != nil {
+	if err := k.kube.List(ctx, &pods, client.InNamespace(namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}); err != nil {
 		return fmt.Errorf("list pods: %w", err)
 	}
 	for i := range pods.Items {
@@ -54,7 +54,7 @@ func (k *kubelets) work(ctx context.Context) error {
 			return err
 		}
 	}
-	w, err := k.kube.Watch(ctx, &corev1.PodList{}, client.InNamespace(namespace(0)), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: pods.ResourceVersion}})
+	w, err := k.kube.Watch(ctx, &corev1.PodList{}, client.InNamespace(namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: pods.ResourceVersion}})
 	if err != nil {
 		return fmt.Errorf("watch pods: %w", err)
 	}

@@ -18,7 +18,7 @@ func (m *measurement) losses(ctx context.Context) error {
 
 	// The command fails unless every loss is survived.
 	out, failure := exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"),
-		"kube", "capacity", "-A", "--without", "each", "-o", "json", "--kubeconfig", m.api.Kubeconfig).Output()
+		"kube", "capacity", "-A", "--without", "each", "-o", "json", "--kubeconfig", m.kubeconfig).Output()
 	took := time.Since(start)
 
 	var result query.Losses

@@ -18,7 +18,7 @@ func TestSum(t *testing.T) {
 }
 
 func TestWrongUsage(t *testing.T) {
-	for _, args := range [][]string{{"--nodes", "3"}, {"--nodes", "100,many"}, {"--instances", "0"}, {"--quiet", "1ms"}, {"--events", "-1"}, {"now"}} {
+	for _, args := range [][]string{{"--nodes", "3"}, {"--rows", "start,many"}, {"--quiet", "1ms"}, {"--events", "-1"}, {"now"}} {
 		var out, err bytes.Buffer
 		require.Equal(t, 2, run(args, &out, &err), "%v", args)
 		require.Contains(t, err.String(), "scale: ", "%v", args)
@@ -54,9 +54,9 @@ func TestClustersAreSpreadOverNodes(t *testing.T) {
 func TestNodesHaveCapacityForResizes(t *testing.T) {
 	o, err := parse([]string{"--kills", "100"}, io.Discard)
 	require.NoError(t, err)
-	c := newCrowd(o.nodes[0], o.perNode, o.others)
+	c := newSmallCrowd(o.nodes)
 	pods := slices.Clone(c.databases)
-	for i := range o.others * len(c.nodes) {
+	for i := range c.others * len(c.nodes) {
 		pods = append(pods, c.bystander(i))
 	}
 	millicores, memory := map[string]int64{}, map[string]int64{}

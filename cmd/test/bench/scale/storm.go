@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
@@ -21,10 +22,8 @@ const atOnce = 16
 // storm has every database fail and return again and again, as fast as the API server takes
 // it. Each time its pod changes, and its agent has something new to say: two events. The
 // controller has to bear them, whatever their number, and to be right in the end.
-func (m *measurement) storm(ctx context.Context, c *instance, events int) error {
-	if events == 0 {
-		return nil
-	}
+func (m *measurement) storm(ctx context.Context) error {
+	c := m.leader
 	before, err := m.costs(ctx, c)
 	if err != nil {
 		return err
@@ -33,7 +32,7 @@ func (m *measurement) storm(ctx context.Context, c *instance, events int) error 
 		return err
 	}
 	begun, changes, connected := time.Now(), 0, m.connections()
-	for ; 2*changes < events; changes += 2 * len(m.databases) {
+	for ; 2*changes < m.events; changes += 2 * len(m.databases) {
 		for _, up := range []bool{false, true} {
 			if err := m.write(ctx, atOnce, func(first int) error { return m.turn(ctx, first, up) }); err != nil {
 				return errors.Join(err, m.api.Died())
@@ -51,7 +50,7 @@ func (m *measurement) storm(ctx context.Context, c *instance, events int) error 
 	}
 	m.say("%d events in %.0f s, as databases failed and returned", 2*changes, stormy)
 	m.most("connections to agents that the controller lost in a storm of events", float64(m.connections()-connected), "", 0)
-	m.most("writes to the API server by the controller in a storm of events", (after.writes-before.writes-float64(changes))/stormy, "per s", 50)
+	m.most("writes to the API server by the controller in a storm of events", (after.writes-before.writes)/stormy, "per s", 50)
 	m.most("the most memory that it had then", peak/(1<<20), "MiB", 1024)
 	calm := time.Now()
 	if err := until(ctx, patience, func(ctx context.Context) error { return errors.Join(m.allAlive(ctx), m.api.Died()) }); err != nil {
@@ -92,7 +91,7 @@ func (m *measurement) turn(ctx context.Context, first int, up bool) error {
 		ready = corev1.ConditionTrue
 	}
 	for i := first; i < len(m.databases); i += atOnce {
-		p := m.databases[i]
+		p := m.bank.front.Pods.Get(client.ObjectKeyFromObject(m.databases[i])).(*corev1.Pod).DeepCopy()
 		p.Status.Conditions[0].Status = ready
 		if err := m.kube.Status().Update(ctx, p); err != nil {
 			return fmt.Errorf("have a database fail, or work again: %w", err)

@@ -15,7 +15,7 @@ import (
 // fleetPage times the web UI from the start of the command, so that it has cached nothing.
 func (m *measurement) fleetPage(ctx context.Context) (err error) {
 	start := time.Now()
-	cmd := exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"), "kube", "ui", "-A", "--kubeconfig", m.api.Kubeconfig)
+	cmd := exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"), "kube", "ui", "-A", "--kubeconfig", m.kubeconfig)
 	ui, err := rig.Start("ui", filepath.Join(filepath.Dir(m.api.Kubeconfig), "ui.log"), cmd, nil)
 	if err != nil {
 		return err

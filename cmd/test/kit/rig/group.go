@@ -22,8 +22,11 @@ type Group struct {
 }
 
 // Start adds a process. Processes with the same name share a log.
-func (g *Group) Start(name string, cmd *exec.Cmd) (*Process, error) {
-	p, err := Start(name, filepath.Join(g.Dir, name+".log"), cmd, g.OnExit)
+func (g *Group) Start(name string, cmd *exec.Cmd) (*Process, error) { return g.StartIn("", name, cmd) }
+
+// StartIn is Start in the cgroup with that directory, unless it is empty.
+func (g *Group) StartIn(cgroup, name string, cmd *exec.Cmd) (*Process, error) {
+	p, err := start(name, filepath.Join(g.Dir, name+".log"), cgroup, cmd, g.OnExit)
 	if err == nil {
 		g.Processes = append(g.Processes, p)
 	}
