@@ -232,8 +232,8 @@ func (inv *Inventory) explainClient(ctx context.Context, a *absence, address str
 // PodsAt returns the pods of any namespace that have an address, or had it when they ended. They are read-only.
 func (inv *Inventory) PodsAt(ctx context.Context, address string) ([]corev1.Pod, error) {
 	var pods corev1.PodList
-	err := inv.kube.List(ctx, &pods, client.MatchingFields{kube.PodsByAddress: address}, kube.NoCopy)
-	return pods.Items, err
+	err := inv.kube.List(ctx, &pods, client.MatchingFields{kube.PodsByAddress: kube.AddressBlock(address)}, kube.NoCopy)
+	return slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return !slices.Contains(kube.AllPodIPs(&pod), address) }), err
 }
 
 func isRunning(pod *corev1.Pod) bool { return pod.DeletionTimestamp == nil && !kube.PodTerminated(pod) }

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// PodsByAddress is the index of pods by their own IP addresses.
+// PodsByAddress is the index of pods by the AddressBlock of their own IP addresses.
 const PodsByAddress = "status.podIPs"
 
 // AddressesOf computes the index PodsByAddress. A node's address also stands for its other processes.
@@ -18,8 +18,16 @@ func AddressesOf(o client.Object) []string {
 	if !ok || pod.Spec.HostNetwork {
 		return nil
 	}
-	return AllPodIPs(pod)
+
+	blocks := AllPodIPs(pod)
+	for i, address := range blocks {
+		blocks[i] = AddressBlock(address)
+	}
+	return blocks
 }
+
+// AddressBlock drops the last digit of an address, because an entry for each pod would triple the size of the index.
+func AddressBlock(address string) string { return address[:max(0, len(address)-1)] }
 
 // ReadyEndpoints reads the ready addresses of a namespace's Services from the API server, by Service.
 func (c *Client) ReadyEndpoints(ctx context.Context, namespace string) (map[string][]string, error) {

@@ -43,30 +43,55 @@ func CacheOptions() cache.Options {
 	// The controller never modifies a cached pod, so the cache need not copy pods.
 	noCopy := true
 	return cache.Options{
-		DefaultTransform: cache.TransformStripManagedFields(),
+		DefaultTransform: Strip,
 		ByObject:         map[client.Object]cache.ByObject{&corev1.Pod{}: {Transform: Strip, UnsafeDisableDeepCopy: &noCopy}},
 	}
 }
 
-// Strip reduces a pod to its identity, location and readiness before it is cached. A resize reads the
+// Strip reduces an object before it is cached. It may modify the object, and does nothing the second time.
+func Strip(o any) (any, error) {
+	switch o := o.(type) {
+	case *corev1.Pod:
+		return stripPod(o)
+	case *corev1.Service:
+		return stripService(o), nil
+	}
+	return cache.TransformStripManagedFields()(o)
+}
+
+// stripService keeps where a Service leads, and how clients reach it.
+func stripService(s *corev1.Service) *corev1.Service {
+	s.ObjectMeta = metav1.ObjectMeta{Namespace: sharedText(s.Namespace), Name: s.Name, UID: s.UID, ResourceVersion: s.ResourceVersion}
+	s.Status = corev1.ServiceStatus{}
+	s.Spec = corev1.ServiceSpec{
+		Type:                     sharedText(s.Spec.Type),
+		Selector:                 sharedLabels(s.Spec.Selector),
+		ClusterIP:                s.Spec.ClusterIP,
+		Ports:                    s.Spec.Ports,
+		PublishNotReadyAddresses: s.Spec.PublishNotReadyAddresses,
+	}
+	return s
+}
+
+// stripPod reduces a pod to its identity, location and readiness. A resize reads the
 // containers from the API server instead. An unready pod keeps its containers' resources, because its
 // agent may not have found it yet. Autoscaling needs pending resizes and OOM kills, and diagnose the last exit.
 // What decides where the pod fits is kept in a packed form.
-func Strip(o any) (any, error) {
-	pod, ok := o.(*corev1.Pod)
-	if !ok {
-		return o, nil
+func stripPod(pod *corev1.Pod) (*corev1.Pod, error) {
+	if _, stripped := pod.Annotations[podspec.Annotation]; stripped {
+		return pod, nil
 	}
+
 	out := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID, ResourceVersion: pod.ResourceVersion, Generation: pod.Generation,
-			Labels: pod.Labels, CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
-			OwnerReferences: pod.OwnerReferences,
+			Namespace: sharedText(pod.Namespace), Name: pod.Name, UID: pod.UID, ResourceVersion: pod.ResourceVersion, Generation: pod.Generation,
+			Labels: sharedLabels(pod.Labels), CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
+			OwnerReferences: sharedOwners(pod.OwnerReferences),
 		},
 		Spec: corev1.PodSpec{NodeName: pod.Spec.NodeName, HostNetwork: pod.Spec.HostNetwork},
 		Status: corev1.PodStatus{
-			Phase: pod.Status.Phase, PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs, StartTime: pod.Status.StartTime,
-			NominatedNodeName: pod.Status.NominatedNodeName, QOSClass: pod.Status.QOSClass,
+			Phase: sharedText(pod.Status.Phase), PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs, StartTime: pod.Status.StartTime,
+			NominatedNodeName: pod.Status.NominatedNodeName, QOSClass: sharedText(pod.Status.QOSClass),
 		},
 	}
 	packed, err := podspec.Pack(pod)
@@ -85,7 +110,7 @@ func Strip(o any) (any, error) {
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {
-			out.Status.Conditions = []corev1.PodCondition{{Type: c.Type, Status: c.Status, LastTransitionTime: c.LastTransitionTime}}
+			out.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: sharedText(c.Status), LastTransitionTime: c.LastTransitionTime}}
 		}
 	}
 	if len(out.Status.Conditions) == 0 || out.Status.Conditions[0].Status != corev1.ConditionTrue {
