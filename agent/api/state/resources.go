@@ -19,6 +19,16 @@ type Usage struct {
 	// IO contains the latencies of block requests ("read", "write") and "fsync". It is empty if the
 	// kernel probes could not be attached.
 	IO []Operation `json:"io,omitempty"`
+	// HungVolume is zero while the data and log volumes respond.
+	HungVolume HungVolume `json:"hungVolume,omitzero"`
+}
+
+// HungVolume is the evidence that a volume does not respond. A network volume has no block requests or I/O pressure.
+type HungVolume struct {
+	// Unanswered is how long the agent's own request for the volume's size has been waiting.
+	Unanswered time.Duration `json:"unanswered"`
+	// Threads counts the server's threads that wait for a file system.
+	Threads int `json:"threads"`
 }
 
 // GroupUsage is the usage of one cgroup. Counters start when the cgroup is created.

@@ -266,8 +266,9 @@ type Sample struct {
 	// Ended is as state.Sessions.RecentlyEnded.
 	Ended state.RecentOutcomes
 
-	activity Activity
-	supplies []state.Supply
+	activity   Activity
+	hungVolume state.HungVolume
+	supplies   []state.Supply
 	// ddl counts the successful schema changes. probeDigests is state.Active.Digests.
 	ddl          uint64
 	probeDigests []string
@@ -586,6 +587,7 @@ func (s *Sample) resources(in *state.InstanceStatus) {
 // usage copies the available wait times and I/O latencies into the sample.
 func (s *Sample) usage(u *state.Usage) {
 	s.UsageTime = u.Time
+	s.hungVolume = u.HungVolume
 	s.Waits[RunQueue] = Meter{u.Tasks.Threads > 0, u.Tasks.RunDelay}
 	if g := u.Group; g != nil && g.Pressure != nil {
 		s.Waits[IO] = Meter{true, g.Pressure.IO.Some}

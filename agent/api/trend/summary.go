@@ -112,6 +112,8 @@ type Summary struct {
 	// These fields show how complete the measurements are. See Sample.
 	SeenBytes, SocketBytes uint64
 	Lost                   Losses
+	// HungVolume is the reading at the end of the interval. A merged summary has the maximum of each field.
+	HungVolume state.HungVolume `json:",omitzero"`
 }
 
 // End returns the end time of the interval.
@@ -150,6 +152,7 @@ func Between(old, now *Sample, digests int) Summary {
 		Fsync: latencyBetween(old.Fsync, now.Fsync), Block: latencyBetween(old.Block, now.Block),
 	}
 	out.Activity = now.activity.minus(old.activity, out.Statements)
+	out.HungVolume = now.hungVolume
 	out.Supplies = suppliesBetween(old.supplies, now.supplies)
 	out.Reported = reportedBetween(old.reported, now.reported)
 	if out.Statements {
@@ -377,6 +380,8 @@ func (s *Summary) join(next *Summary, at map[string]int) {
 		s.Waits[w] = s.Waits[w].plus(next.Waits[w])
 	}
 	s.Fsync, s.Block = s.Fsync.plus(next.Fsync), s.Block.plus(next.Block)
+	s.HungVolume.Unanswered = max(s.HungVolume.Unanswered, next.HungVolume.Unanswered)
+	s.HungVolume.Threads = max(s.HungVolume.Threads, next.HungVolume.Threads)
 	s.SeenBytes += next.SeenBytes
 	s.SocketBytes += next.SocketBytes
 	s.Lost = s.Lost.plus(next.Lost)

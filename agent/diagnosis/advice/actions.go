@@ -96,6 +96,8 @@ var (
 	AddServer   = action("add-server", "add a server, or give this one more CPUs: $usableCPUs")
 	CheckVolume = action("check-volume", "check the volume's latency and provider limits, and other users of the "+
 		"device; a checkpoint, backup or vacuum that started at that time is the usual cause")
+	RestoreVolume = action("restore-volume", "check the volume's file server and the network to it, or fail over to a member on "+
+		"other storage; ending sessions or restarting the server does not help")
 	CheckFsync       = action("check-fsync", "every commit waits for fsync: ")
 	CheckDiskOrCache = action("check-disk-or-cache", "check the volume's latency and limits (io.max, the provider's), "+
 		"and whether the data still fits in memory")

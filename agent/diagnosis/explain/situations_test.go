@@ -73,6 +73,12 @@ func littleMemory(p *trend.Summary)       { p.Limits.MemoryInUse = 7600 << 20 }
 func longerTransactions(p *trend.Summary) { p.Activity.TransactionTime *= 50 }
 func roundTrip(d time.Duration) change    { return func(p *trend.Summary) { p.Activity.RoundTrip = d } }
 
+const hungStorage = "critical io-slow: the storage .* does not respond$"
+
+func hungVolume(threads int) change {
+	return func(p *trend.Summary) { p.HungVolume = state.HungVolume{Unanswered: step, Threads: threads} }
+}
+
 func event(kind state.ChangeKind) change {
 	return func(p *trend.Summary) { p.Changes = []state.Change{{Time: p.Start, Kind: kind, Detail: "its detail"}} }
 }
@@ -787,6 +793,12 @@ func edges() []situation {
 		{"a lock without a pool", always(logins, during(sleeping)), "warning lock"},
 		{"a lost pool", minute(logins), "warning login-storm"},
 		{"reclaim", minute(lessMemory, stalls, dearer), "warning memory"},
+		{"sleep on a hung volume", minute(waited(split{Asleep: 8 * step}), hungVolume(8)), hungStorage},
+		{"a blocker on a hung volume", minute(blockedBy(analyst, step), guessed, hungVolume(3)), hungStorage},
+		{"a blocker before a hung volume is noticed", always(ago(7, 7, blockedBy(analyst, step), guessed), during(hungVolume(3))), hungStorage},
+		{"no answer on a hung volume", minute(noClients, probeFails, hungVolume(3)), hungStorage},
+		{"a volume that hung before the agent started", always(noClients, hungVolume(8)), hungStorage},
+		{"a hung volume that no thread needs", minute(hungVolume(0)), "warning io-slow.*does not respond"},
 		{"stalls on a slow disk", minute(stalls, onDisk), "warning io-slow"},
 		{"little memory beside a new plan", minute(littleMemory, dearer), "warning cpu-heavy.*\nwarning memory"},
 		{"a kill with a restart", calm(1, killed, event(state.ChangeRestart)), "critical oom-kill.*instance$"},

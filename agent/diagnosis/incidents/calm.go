@@ -147,5 +147,5 @@ func hasStall(s *trend.Summary) bool {
 	return max(s.OldestInFlight, s.OldestTransaction, r.Delay, r.Silence) >= calmAge || r.Stopped || r.ProbeFailing ||
 		x.Blocking != nil || x.Oldest != nil || x.Unread != nil || x.Standby != "" || len(x.Holders) > 0 ||
 		s.PoolWaiting+s.Unaccepted > 0 || s.Limits.LocalKnown && s.Limits.LocalShare < calmLocalShare ||
-		s.Interval().WaitsForCPU() || s.Interval().Saturated()
+		s.Interval().WaitsForCPU() || s.Interval().Saturated() || s.HungVolume.Unanswered > 0
 }

@@ -1,6 +1,8 @@
 package symptom
 
 import (
+	"time"
+
 	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
@@ -51,6 +53,8 @@ func lostToDisk(c *period.Comparison) float64 { return c.Lost(state.WaitDisk) + 
 type DiskWait struct {
 	Symptom
 	SlowFsync, SlowDevice bool
+	// Hung is true if the volume does not respond at all.
+	Hung bool
 }
 
 func lacksDisk(s *period.Step) bool {
@@ -64,13 +68,19 @@ func FindDiskWait(v *period.View) *DiskWait {
 		flush := s.Fsync.Mean()
 		return max(Stalled(s, trend.IO), period.Share(flush, flush+threshold.FsyncCritical.Time()))
 	})
+
+	hung := v.Event(func(s *period.Step) bool { return s.HungVolume.Unanswered > 0 })
+	if hung != nil && (s == nil || hung.Until.IsZero() || hung.Run.Overlaps(s.Run) && !s.Until.IsZero()) {
+		return waitForHungVolume(hung)
+	}
+
 	if s == nil {
 		return nil
 	}
 	slower := func(now, before trend.Quick) bool {
 		return now.Mean().Seconds() >= max(threshold.FsyncFloor.Value(), threshold.SlowFactor.Value()*before.Mean().Seconds())
 	}
-	w := &DiskWait{*s, slower(s.Now.Fsync, s.Before.Fsync), slower(s.Now.Block, s.Before.Block)}
+	w := &DiskWait{Symptom: *s, SlowFsync: slower(s.Now.Fsync, s.Before.Fsync), SlowDevice: slower(s.Now.Block, s.Before.Block)}
 	if s.Crept { // the earlier latencies are unknown
 		w.SlowFsync = s.Now.Fsync.Mean() >= threshold.FsyncSlow.Time()
 		w.SlowDevice = s.Now.Block.Mean() >= threshold.BlockSlow.Time()
@@ -82,6 +92,29 @@ func FindDiskWait(v *period.View) *DiskWait {
 		w.Advice = advice.CheckVolume
 	}
 	return w
+}
+
+// waitForHungVolume needs no baseline, because a volume that does not respond is never usual. The kernel counts the wait
+// for a file server as sleep, and the waiting threads keep their locks, so the volume holds those accounts.
+func waitForHungVolume(c *period.Comparison) *DiskWait {
+	// The agent reads a volume only this often, so the waits shortly before its request are also the volume's.
+	const unnoticed = 15 * time.Second
+
+	first := &c.View.Steps[c.Run.From]
+	asked := first.End().Add(-first.HungVolume.Unanswered)
+
+	run := c.Run
+	for run.From > c.View.First && asked.Sub(c.View.Steps[run.From-1].End()) < unnoticed {
+		run.From--
+	}
+	c = c.View.Compare(run).AsChange()
+
+	s := Symptom{Comparison: c, Kind: KindIO, Account: Disk, Loss: period.AtRisk(), Advice: advice.RestoreVolume}
+	if c.Now.HungVolume.Threads > 0 {
+		s.Loss.Exposed = 1
+		s.Holds = all(Sleep, Lock, Statement, Transaction, Threads, Patience, Logins, Sessions, Server)
+	}
+	return &DiskWait{Symptom: s, Hung: true}
 }
 
 // ReadRate is the number of bytes that are read from disk per second.

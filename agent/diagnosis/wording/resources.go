@@ -63,6 +63,11 @@ func Backlog(t *Text, s *symptom.Symptom) {
 
 // DiskWait words a wait for the disk.
 func DiskWait(t *Text, s *symptom.DiskWait) {
+	if s.Hung {
+		t.hungVolume(s.Now.HungVolume)
+		return
+	}
+
 	switch {
 	case s.SlowFsync:
 		t.say("fsync is slow: the disk takes %s on average", units.Duration(s.Now.Fsync.Mean()))
@@ -87,6 +92,16 @@ func DiskWait(t *Text, s *symptom.DiskWait) {
 	t.waiter(s.Comparison, state.WaitDisk)
 	t.pressure(s.Now, trend.IO, "I/O")
 	t.figure("%s waiting for it on average, over %s", sessions(s.Now.Load(period.Waits(s.Now).Disk)), units.Duration(s.Now.Length))
+}
+
+func (t *Text) hungVolume(v state.HungVolume) {
+	t.say("the storage of the data or log volume does not respond")
+	t.complete = true
+	t.fact("the agent's own request to its file system has had no answer for %s", units.Duration(v.Unanswered))
+
+	if v.Threads > 0 {
+		t.fact("%s of the server waiting for a file system", units.Counted(v.Threads, "thread"))
+	}
 }
 
 func (t *Text) pressure(s *period.Step, w trend.Wait, name string) {

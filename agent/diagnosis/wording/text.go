@@ -30,6 +30,8 @@ type Text struct {
 	title, digest string
 	// consequence continues the title of the symptom's cause.
 	consequence string
+	// complete is true if no consequence continues the title, because its effects only look like other problems.
+	complete bool
 	// facts identify the cause, and figures support it. A printer may omit the last lines.
 	facts, figures []string
 	// shared is the evidence that also belongs to the symptom's cause.
@@ -101,7 +103,7 @@ func Finding(e *ledger.Entry, texts map[*symptom.Symptom]*Text) (title string, e
 	for _, s := range e.Effects {
 		effect := texts[s]
 		large := s.Loss.Exposed > 0 || s.Loss.Weight() >= threshold.SecondShare.Value()*e.Charged.Weight()
-		if harmful && large && s.Kind != e.Kind && e.Kind != symptom.KindDeadlock {
+		if harmful && large && !t.complete && s.Kind != e.Kind && e.Kind != symptom.KindDeadlock {
 			consequence = cmp.Or(consequence, effect.consequence)
 		}
 		if s.Kind != e.Kind && (s.Subject == "" || s.Subject != e.Digest) { // otherwise it says the same

@@ -225,6 +225,9 @@ func (u *Usage) readInstances(next *state.Snapshot, marks map[string]usageMark) 
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		dirs := groupDirs(groups, in)
+		if u.surveyor.Unanswered(in.ID) > 0 {
+			delete(u.paces, in.ID) // a hung server looks idle, but its threads are evidence
+		}
 		if err := u.readInstance(in, dirs, marks[in.ID]); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 			delete(u.paces, in.ID)
@@ -234,8 +237,23 @@ func (u *Usage) readInstances(next *state.Snapshot, marks map[string]usageMark) 
 		if s := in.Usage.Survey; s != nil && s.Err != "" {
 			errs = append(errs, fmt.Errorf("%s: survey: %s", in.ID, s.Err))
 		}
+		if err := u.checkVolumes(in); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
+		}
 	}
 	return errors.Join(errs...)
+}
+
+// checkVolumes sets the evidence of a hung volume. The survey is out of date then, which is an error.
+func (u *Usage) checkVolumes(in *state.InstanceStatus) error {
+	unanswered := u.surveyor.Unanswered(in.ID)
+	if unanswered == 0 {
+		in.Usage.HungVolume = state.HungVolume{}
+		return nil
+	}
+
+	in.Usage.HungVolume = state.HungVolume{Unanswered: unanswered, Threads: u.reader.WaitingForFiles(in.ID)}
+	return errors.New("its data or log volume does not respond")
 }
 
 // readInstance sets in.Usage. What is not due keeps its values, so the little that has happened counts in a later reading.

@@ -55,10 +55,26 @@ func readDirectories(procRoot string, in *state.Instance) ([]state.Directory, er
 
 // readDeclared reads the file system usage of the directories in the instance's policy. A missing
 // directory is an error.
-func readDeclared(procRoot string, in *state.Instance) ([]state.Directory, error) {
-	return readSpecs(procRoot, in, declaredOf(in), func(w directorySpec) error {
+func readDeclared(procRoot string, in *state.Instance, volumes *volumeReads) (all []state.Directory, _ error) {
+	missing := func(w directorySpec) error {
 		return fmt.Errorf("the %s directory %s from the policy does not exist", w.name, w.candidates[0])
-	})
+	}
+
+	var errs []error
+	for _, w := range declaredOf(in) {
+		read := func() {
+			found, err := readSpecs(procRoot, in, []directorySpec{w}, missing)
+			all = append(all, found...)
+			errs = append(errs, err)
+		}
+
+		if w.name == "data" || w.name == "log" {
+			volumes.time(read)
+		} else {
+			read() // statements do not need a backup volume
+		}
+	}
+	return all, errors.Join(errs...)
 }
 
 func declaredOf(in *state.Instance) (all []directorySpec) {

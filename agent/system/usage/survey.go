@@ -65,6 +65,8 @@ type surveyed struct {
 	// idle is true if there was no TCP traffic between the last two lists.
 	idle       bool
 	background backgroundReader
+	// volumes is shared with other goroutines.
+	volumes *volumeReads
 	// descriptorsRead and connectionsRead are when these parts of last were read without an error, for process pid.
 	descriptorsRead, connectionsRead time.Time
 	pid                              int
@@ -113,7 +115,7 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 	defer s.mu.Unlock()
 	k := s.kept[in.ID]
 	if k == nil {
-		k = &surveyed{}
+		k = &surveyed{volumes: &volumeReads{}}
 		s.kept[in.ID] = k
 	}
 	now := s.now()
@@ -130,7 +132,7 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 		defer s.mu.Unlock()
 		if k.gone {
 			// Reset the state, because a new instance may now have this ID.
-			*k = surveyed{total: k.total, background: k.background}
+			*k = surveyed{total: k.total, background: k.background, volumes: &volumeReads{}}
 			return
 		}
 		s.addContents(&target, dirs, k, done)
@@ -168,7 +170,7 @@ func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 		k.pid, k.descriptorsRead, k.connectionsRead = in.MainPID, time.Time{}, time.Time{}
 		k.list = connectionList{}
 	}
-	var errs []error
+	errs := []error{s.readVolumes(in, k, out)} // first, because the descriptors can also wait for a hung volume
 	refresh := func(read *time.Time, maxAge time.Duration, list func() error) {
 		if pause > surveyEvery && s.now().Sub(*read) < min(pause, maxAge) {
 			return
@@ -186,13 +188,6 @@ func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 		pause *= idleFactor
 	}
 	refresh(&k.descriptorsRead, maxDescriptorsAge, func() error { return s.descriptors(in, out) })
-	var err error
-	out.Directories, err = readDirectories(s.root, in)
-	errs, out.Standby = append(errs, err), isStandby(s.root, in)
-	if len(declaredOf(in)) > 0 {
-		more, err := k.background.read(in, func(in *state.Instance) ([]state.Directory, error) { return readDeclared(s.root, in) })
-		out.Directories, errs = append(out.Directories, more...), append(errs, err)
-	}
 	if err := errors.Join(errs...); err != nil {
 		out.Err = err.Error()
 	}

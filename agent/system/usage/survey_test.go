@@ -85,7 +85,7 @@ func TestDirectoriesStayInsideTheInstance(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, found, 1, "the log is where the policy says")
 	in.DataDir = ""
-	found, err = readDeclared(proc, in)
+	found, err = readDeclared(proc, in, &volumeReads{})
 	require.ErrorContains(t, err, "archive directory /archive from the policy does not exist")
 	require.Len(t, found, 2)
 	require.Equal(t, "/backup", found[0].Path)
@@ -135,7 +135,7 @@ func TestConnectionsOfAPort(t *testing.T) {
 
 	s := NewSurveyor("/proc")
 	in := &state.Instance{MainPID: os.Getpid(), HostNetwork: true, Ports: []uint16{uint16(l.Addr().(*net.TCPAddr).Port)}}
-	k := &surveyed{}
+	k := &surveyed{volumes: &volumeReads{}}
 	c, err := s.connections(in, k)
 	require.NoError(t, err)
 	require.Equal(t, 1, c.Count, "the server's end, and neither the listener nor the client's")
@@ -161,7 +161,7 @@ func TestConnectionsOfAPort(t *testing.T) {
 }
 
 func TestRetransmissionsAddUpOverSurveys(t *testing.T) {
-	k := &surveyed{}
+	k := &surveyed{volumes: &volumeReads{}}
 	require.Zero(t, k.summarise([]socket{{cookie: 1, retransmitted: 2}}).Retransmissions, "what was before the first survey is not of our time")
 	require.Equal(t, int64(4), k.summarise([]socket{{cookie: 1, retransmitted: 3}, {cookie: 2, retransmitted: 3}}).Retransmissions)
 	require.Equal(t, int64(6), k.summarise([]socket{{cookie: 1, retransmitted: 5}}).Retransmissions)
@@ -342,7 +342,7 @@ func TestSurveyOfThisProcess(t *testing.T) {
 	dir, err := os.Getwd()
 	require.NoError(t, err)
 	s := NewSurveyor("/proc")
-	got := s.survey(&state.Instance{MainPID: os.Getpid(), PIDs: []int{os.Getpid()}, DataDir: dir, HostNetwork: true}, &surveyed{})
+	got := s.survey(&state.Instance{MainPID: os.Getpid(), PIDs: []int{os.Getpid()}, DataDir: dir, HostNetwork: true}, &surveyed{volumes: &volumeReads{}})
 	require.Empty(t, got.Err)
 	require.True(t, got.Complete)
 	require.Positive(t, got.Fullest.Open)
@@ -353,9 +353,9 @@ func TestSurveyOfThisProcess(t *testing.T) {
 func TestManyDescriptorsAreListedLessOften(t *testing.T) {
 	for neighbors, interval := range map[int]time.Duration{100: surveyEvery, 20_000: 105 * time.Second, 1e6: maxDescriptorsAge} {
 		proc, start := t.TempDir(), time.Now()
-		now, in, k := start, &state.Instance{PIDs: []int{7}}, &surveyed{}
+		now, in, k := start, &state.Instance{PIDs: []int{7}}, &surveyed{volumes: &volumeReads{}}
 		s := NewSurveyor(proc, WithClock(func() time.Time { return now }))
-		s.kept["neighbor"] = &surveyed{last: &state.Survey{Descriptors: neighbors}}
+		s.kept["neighbor"] = &surveyed{volumes: &volumeReads{}, last: &state.Survey{Descriptors: neighbors}}
 		k.last = s.survey(in, k)
 		require.NoError(t, os.MkdirAll(filepath.Join(proc, "7/fd/0"), 0o700))
 		for k.last.Descriptors == 0 && now.Sub(start) < time.Hour {
