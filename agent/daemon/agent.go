@@ -31,6 +31,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/policy"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/resources/autoscale"
 	"github.com/mooring-dev/mooring/agent/resources/capacity"
 	"github.com/mooring-dev/mooring/agent/resources/isolation"
@@ -116,9 +117,11 @@ type Agent struct {
 
 // environment holds the parts of the node that tests replace.
 type environment struct {
-	files   cgroup.Files
-	clock   func() time.Duration
-	sources func(cfg *Config, guest func(pid int) bool) (sources, error)
+	files cgroup.Files
+	clock func() time.Duration
+	// disk may be nil.
+	disk    *statedisk.Disk
+	sources func(cfg *Config, disk *statedisk.Disk, guest func(pid int) bool) (sources, error)
 	history func(*Agent) resize.History
 }
 
@@ -144,11 +147,14 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read boot id: %w", err)
 	}
-	j, err := journal.Open(cfg.StateDir)
+
+	h := newHost(&cfg, fs, strings.TrimSpace(string(boot)), env)
+	h.Disk().Check(context.Background())
+
+	j, err := journal.OpenOn(cfg.StateDir, h.Disk())
 	if err != nil {
 		return nil, fmt.Errorf("open journal: %w", err)
 	}
-	h := newHost(&cfg, fs, strings.TrimSpace(string(boot)), env.clock)
 	a := &Agent{
 		cfg: cfg, log: log, host: h, journal: j, damage: j.Damage(),
 		snapshots: snapshot.NewStore(),
@@ -156,7 +162,7 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 		probe:     monitor.NewProbe(),
 		load:      injector.NewLoads(h),
 		profiles:  capacity.OpenProfiles(cfg.StateDir, log),
-		fence:     openFence(cfg.StateDir, kernel.BootTime),
+		fence:     openFence(h.Disk(), kernel.BootTime),
 	}
 	systemd := systemd.New()
 	a.handlers = injector.NewHandlers(h, env.files, a.load, systemd, a.probe, log)
@@ -187,7 +193,7 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 	}
 	a.records = monitor.NewRecords(a.probe, cfg.NodeName, sink, cfg.Records, log)
 
-	a.sources, err = env.sources(&cfg, a.load.Owns)
+	a.sources, err = env.sources(&cfg, h.Disk(), a.load.Owns)
 	if err != nil {
 		return nil, errors.Join(err, j.Close())
 	}
@@ -197,10 +203,10 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 	return a, nil
 }
 
-func newHost(cfg *Config, cgroups *cgroup.FS, bootID string, clock func() time.Duration) *host.Host {
+func newHost(cfg *Config, cgroups *cgroup.FS, bootID string, env environment) *host.Host {
 	return host.New(host.Config{
 		ProcRoot: cfg.ProcRoot, SysRoot: cfg.SysRoot, CgroupRoot: cfg.CgroupRoot, StateDir: cfg.StateDir,
-		BootID: bootID, Cgroups: cgroups, Clock: clock,
+		BootID: bootID, Cgroups: cgroups, Clock: env.clock, Disk: env.disk,
 	})
 }
 
@@ -295,7 +301,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	// Loading BPF programs caches all of the kernel's type information (BTF). Release that memory.
 	kernel.ForgetTypes()
 	debug.FreeOSMemory()
-	if err := a.statements.TakeOver(); err != nil {
+	if err := a.host.Disk().Try(a.statements.TakeOver); err != nil {
 		a.log.Warn("users and prepared statements of open connections are unknown until the clients reconnect", "component", "agent", "err", err)
 	}
 
@@ -326,6 +332,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	wg.Go(func() { a.placement.Guard(ctx) })
 	wg.Go(func() { a.resizes.Run(ctx) })
 	wg.Go(func() { a.snapshots.Watch(ctx, a.gap.Keep) })
+	wg.Go(func() { a.watchStateDisk(ctx) })
 	wg.Go(func() { a.snapshots.Watch(ctx, a.idle.Measure) })
 	wg.Go(func() { a.snapshots.Watch(ctx, a.usable.Refresh) })
 	wg.Go(func() { a.isolation.Run(ctx, a.snapshots.Watch) })
@@ -412,6 +419,7 @@ func (a *Agent) Close() {
 	if err := a.records.Close(); err != nil {
 		a.log.Warn("cannot close the statement records", "component", "agent", "err", err)
 	}
+	a.host.Disk().Flush()
 	for _, c := range []io.Closer{a.resources, a.usage, a.handlers, a.journal} {
 		if err := c.Close(); err != nil {
 			a.log.Warn("cannot close a resource at shutdown", "component", "agent", "err", err)

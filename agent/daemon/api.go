@@ -16,11 +16,12 @@ import (
 )
 
 // SetPolicy replaces the node's policy. It saves the policy before applying it, so a restart needs neither the
-// controller nor the API server. Repeating the same policy writes nothing.
+// controller nor the API server. If the state disk fails, the policy applies from memory and is saved later.
+// Repeating the same policy writes nothing.
 //
 // An invalid declaration is ignored and the others apply. The snapshot's Unresolved then names it, and its
 // PolicyDigest ends in agentpb.Partial. A dry run only validates, and treats an invalid declaration as an error.
-// After ErrInvalid or ErrRefused, the previous policy stays active.
+// After an error, the previous policy stays active.
 func (a *Agent) SetPolicy(ctx context.Context, all policy.Declarations, dryRun bool) error {
 	return a.policy.Set(ctx, all, dryRun)
 }

@@ -121,7 +121,7 @@ func TestTheRuntimeIsAnsweredWhileEveryComponentIsLocked(t *testing.T) {
 		held = append(held, name)
 	}
 	require.Subset(t, held, []string{
-		"writer.Writer.mu", "writer.KeyedMutex.mu", "writer.pendingUpdates.mu", "injector.Manager.mu",
+		"writer.Writer.mu", "writer.KeyedMutex.mu", "writer.pendingUpdates.mu", "injector.tableLock.Mutex",
 		"placement.migrations.mu", "resize.operationStore.mu",
 	})
 	require.Equal(t, "0-1 0", r.Resize(t))

@@ -33,7 +33,7 @@ func Check(ctx context.Context, cfg Config) ([]state.Capability, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open cgroup file system: %w", err)
 	}
-	h := newHost(&cfg, fs, "", kernel.BootTime)
+	h := newHost(&cfg, fs, "", environment{clock: kernel.BootTime})
 	log := slog.New(slog.DiscardHandler)
 	a := &Agent{
 		cfg: cfg, log: log, host: h, kubelet: kubelet.NewMonitor(h, nil, log), probe: monitor.NewProbe(),

@@ -19,6 +19,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/journal"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/resources/capacity"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
@@ -35,9 +36,9 @@ func compatJournal(t *testing.T, dir string) []journal.Record {
 
 func TestCompatRestartFiles(t *testing.T) {
 	contract.Fixture(t, "epoch", func(t *testing.T, dir string) {
-		require.NoError(t, openFence(dir, func() time.Duration { return 0 }).admit(1<<53+1, false))
+		require.NoError(t, openFence(statedisk.New(dir), func() time.Duration { return 0 }).admit(t.Context(), 1<<53+1, changeRequest))
 	}, func(t *testing.T, dir string) {
-		require.Equal(t, uint64(1<<53+1), openFence(dir, nil).Highest())
+		require.Equal(t, uint64(1<<53+1), openFence(statedisk.New(dir), nil).Highest())
 	})
 
 	contract.Fixture(t, "ticked", func(t *testing.T, dir string) {
@@ -58,7 +59,7 @@ func TestCompatStateOfARealNode(t *testing.T) {
 	} {
 		dir := contract.Copy(t, filepath.Join("testdata", release, "cluster"))
 		require.Empty(t, compatJournal(t, dir))
-		require.Equal(t, epoch, openFence(dir, nil).Highest())
+		require.Equal(t, epoch, openFence(statedisk.New(dir), nil).Highest())
 
 		profiles := capacity.OpenProfiles(dir, slog.New(slog.DiscardHandler))
 		require.Empty(t, profiles.Notes())

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/node/host"
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 )
 
 // epochRecoveryPeriod is how long an agent with a corrupted epoch file collects epochs before it accepts the
@@ -28,18 +28,19 @@ const epochRecoveryPeriod = 30 * time.Second
 // An unreadable file needs more care: ignoring it could admit a replaced controller, and rejecting all
 // requests would require manual repair. The agent therefore rejects changes for epochRecoveryPeriod after the
 // first request, and then accepts the highest epoch that it has received. Dry runs and requests to stop
-// a fault are allowed meanwhile, because they are safe from any controller. The Unix socket is not
-// fenced.
+// a fault are allowed meanwhile, because they are safe from any controller. A policy is admitted even if the disk
+// does not accept its epoch, so that monitoring continues. The Unix socket is not fenced.
 //
 // The methods are safe for concurrent use.
 type fence struct {
-	path string
+	file *statedisk.File
 	// now reads a monotonic clock.
 	now func() time.Duration
 
 	// requestsMu is read-locked while a request runs, and write-locked to raise the epoch.
 	requestsMu sync.RWMutex
 
+	// mu is never held while the disk is written, because the tick takes it.
 	mu sync.Mutex
 	// These are the highest epoch received, the epoch on disk, and the epoch whose requests may run.
 	highest, saved, active uint64
@@ -49,10 +50,32 @@ type fence struct {
 	recoveryStart time.Duration
 }
 
-// openFence reads the epoch file in dir.
-func openFence(dir string, now func() time.Duration) *fence {
-	f := &fence{path: filepath.Join(dir, "epoch"), now: now}
-	data, err := os.ReadFile(f.path)
+// requestKind says what a request needs from the fence.
+type requestKind int
+
+const (
+	// changeRequest needs its epoch on disk.
+	changeRequest requestKind = iota
+	// policyRequest is ordered like a change, but its epoch may be only in memory.
+	policyRequest
+	// safeRequest only stops a fault or changes nothing.
+	safeRequest
+)
+
+func kindOf(r *agentpb.ApplyRequest) requestKind {
+	switch {
+	case r.GetWithdraw() || r.GetDryRun():
+		return safeRequest
+	case r.GetPolicy() != nil:
+		return policyRequest
+	}
+	return changeRequest
+}
+
+// openFence reads the epoch file.
+func openFence(disk *statedisk.Disk, now func() time.Duration) *fence {
+	f := &fence{file: disk.File("epoch"), now: now}
+	data, err := os.ReadFile(f.file.Path())
 	if errors.Is(err, os.ErrNotExist) {
 		return f
 	}
@@ -63,7 +86,7 @@ func openFence(dir string, now func() time.Duration) *fence {
 		err = errors.New("the file contains no epoch")
 	}
 	if err != nil {
-		f.highest, f.damage = 0, fmt.Sprintf("the controller epoch file %s is corrupted: %v", f.path, err)
+		f.highest, f.damage = 0, fmt.Sprintf("the controller epoch file %s is corrupted: %v", f.file.Path(), err)
 		return f
 	}
 	f.saved = f.highest
@@ -84,26 +107,26 @@ func (f *fence) Damage() string {
 	return f.damage
 }
 
-// enter admits or rejects a request by its epoch. A safe request only stops a fault or changes nothing.
-// Other requests block while requests with lower epochs are in progress. The caller must call leave when
+// enter admits or rejects a request by its epoch. Unless it is safe, it
+// blocks while requests with lower epochs are in progress. The caller must call leave when
 // the request has finished.
-func (f *fence) enter(ctx context.Context, epoch uint64, safe bool) (leave func(), err error) {
+func (f *fence) enter(ctx context.Context, epoch uint64, kind requestKind) (leave func(), err error) {
 	if epoch == 0 {
 		return nil, reject.Invalid(errors.New("the request has no epoch: a controller must send the epoch of its leader term"))
 	}
-	if safe {
-		return func() {}, f.admit(epoch, true)
+	if kind == safeRequest {
+		return func() {}, f.admit(ctx, epoch, kind)
 	}
 	for {
 		f.requestsMu.RLock()
-		if f.isActive(epoch) {
+		if f.isActive(epoch, kind) {
 			return f.requestsMu.RUnlock, nil
 		}
 		f.requestsMu.RUnlock()
 		f.requestsMu.Lock()
 		err := ctx.Err()
 		if err == nil {
-			err = f.admit(epoch, false)
+			err = f.admit(ctx, epoch, kind)
 		}
 		f.requestsMu.Unlock()
 		if err != nil {
@@ -113,50 +136,83 @@ func (f *fence) enter(ctx context.Context, epoch uint64, safe bool) (leave func(
 }
 
 // isActive reports whether epoch is the highest one and its requests may run.
-func (f *fence) isActive(epoch uint64) bool {
+func (f *fence) isActive(epoch uint64, kind requestKind) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return epoch == f.highest && epoch == f.active
+	return epoch == f.highest && epoch == f.active && (epoch == f.saved || kind == policyRequest)
 }
 
-// admit rejects an outdated epoch and saves a new one. If it cannot be saved, only safe requests are
-// admitted.
-func (f *fence) admit(epoch uint64, safe bool) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if epoch < f.highest {
-		return reject.Refused(fmt.Errorf("fenced: epoch %d is older than %d, so another controller is the leader; if no other controller exists (for example, after an etcd restore), delete the Lease mooring-controller in Mooring's namespace to start a later epoch",
-			epoch, f.highest))
-	}
-	f.highest = epoch
-	if err := f.saveEpoch(safe); err != nil {
-		if safe {
-			return nil
-		}
+// admit rejects an outdated epoch and saves a new one. If it cannot be saved, no change is admitted.
+func (f *fence) admit(ctx context.Context, epoch uint64, kind requestKind) error {
+	err := f.raise(epoch, kind)
+	if err != nil {
 		return reject.Refused(err)
 	}
-	if !safe {
-		f.active = epoch
+
+	if kind == changeRequest {
+		err = f.file.Await(ctx)
+	} else {
+		err = f.file.AwaitBriefly(ctx)
+	}
+	if err != nil && kind == changeRequest {
+		return reject.Refused(fmt.Errorf("save epoch %d (nothing was changed): %w", epoch, err))
+	}
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	if kind == safeRequest {
+		return nil
+	}
+	if err == nil {
+		f.saved = epoch
+	}
+	f.active = epoch
+	return nil
+}
+
+// raise makes epoch the highest one, and starts to save it. If the file was corrupted, it admits only safe requests until
+// epochRecoveryPeriod has passed.
+func (f *fence) raise(epoch uint64, kind requestKind) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	if epoch < f.highest {
+		return fmt.Errorf("fenced: epoch %d is older than %d, so another controller is the leader; if no other controller exists "+
+			"(for example, after an etcd restore), delete the Lease mooring-controller in Mooring's namespace to start a later epoch",
+			epoch, f.highest)
+	}
+
+	needsWrite := epoch > f.highest || f.damage != "" || f.file.Err() != nil
+	f.highest = epoch
+
+	err := f.checkRecovered(kind)
+	if err != nil && kind == safeRequest {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	f.damage = ""
+	if needsWrite {
+		f.file.Set([]byte(strconv.FormatUint(epoch, 10) + "\n"))
 	}
 	return nil
 }
 
-// saveEpoch saves the highest epoch. If the file was corrupted, it fails until epochRecoveryPeriod has passed. The
-// caller holds mu.
-func (f *fence) saveEpoch(safe bool) error {
-	if f.damage != "" {
-		if f.recoveryStart == 0 && !safe {
-			f.recoveryStart = f.now()
-		}
-		if left := f.recoveryStart + epochRecoveryPeriod - f.now(); f.recoveryStart == 0 || left > 0 {
-			return fmt.Errorf("%s; retry in %v, when the agent accepts the highest epoch that it has received", f.damage, left.Round(time.Second))
-		}
-	} else if f.saved == f.highest {
+// checkRecovered fails while the epochs after a corrupted file are collected. The caller holds mu.
+func (f *fence) checkRecovered(kind requestKind) error {
+	if f.damage == "" {
 		return nil
 	}
-	if err := host.WriteState(f.path, []byte(strconv.FormatUint(f.highest, 10)+"\n")); err != nil {
-		return fmt.Errorf("save epoch %d (nothing was changed): %w", f.highest, err)
+	if f.recoveryStart == 0 && kind != safeRequest {
+		f.recoveryStart = f.now()
 	}
-	f.saved, f.damage = f.highest, ""
+
+	left := f.recoveryStart + epochRecoveryPeriod - f.now()
+	if f.recoveryStart == 0 || left > 0 {
+		return fmt.Errorf("%s; retry in %v, when the agent accepts the highest epoch that it has received", f.damage, left.Round(time.Second))
+	}
 	return nil
 }

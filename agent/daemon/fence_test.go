@@ -10,46 +10,48 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 )
 
 func TestTheHighestEpochWinsAndSurvivesARestart(t *testing.T) {
 	dir := t.TempDir()
 	still := func() time.Duration { return time.Hour }
-	f := openFence(dir, still)
+	f := openFence(statedisk.New(dir), still)
 	require.Zero(t, f.Highest())
 	require.Empty(t, f.Damage())
-	_, err := f.enter(t.Context(), 0, true)
+	_, err := f.enter(t.Context(), 0, safeRequest)
 	require.ErrorIs(t, err, reject.ErrInvalid)
-	enter := func(epoch uint64, safe bool) error {
-		leave, err := f.enter(t.Context(), epoch, safe)
+	enter := func(epoch uint64, kind requestKind) error {
+		leave, err := f.enter(t.Context(), epoch, kind)
 		if err == nil {
 			leave()
 		}
 		return err
 	}
-	require.NoError(t, enter(5, false))
-	require.NoError(t, enter(5, false))
+	require.NoError(t, enter(5, changeRequest))
+	require.NoError(t, enter(5, changeRequest))
 	b, err := os.ReadFile(filepath.Join(dir, "epoch"))
 	require.NoError(t, err)
 	require.Equal(t, "5\n", string(b))
-	require.ErrorIs(t, enter(4, false), reject.ErrRefused)
-	require.ErrorIs(t, enter(4, true), reject.ErrRefused)
-	require.NoError(t, enter(9, true), "ending a fault is noted as well")
+	require.ErrorIs(t, enter(4, changeRequest), reject.ErrRefused)
+	require.ErrorIs(t, enter(4, safeRequest), reject.ErrRefused)
+	require.NoError(t, enter(9, safeRequest), "ending a fault is noted as well")
+	require.NoError(t, f.file.Await(t.Context()))
 
-	f = openFence(dir, still)
+	f = openFence(statedisk.New(dir), still)
 	require.EqualValues(t, 9, f.Highest())
-	require.ErrorContains(t, enter(8, false), "epoch 8 is older than 9")
-	require.NoError(t, enter(9, false))
+	require.ErrorContains(t, enter(8, changeRequest), "epoch 8 is older than 9")
+	require.NoError(t, enter(9, changeRequest))
 }
 
 func TestAnEpochThatCannotBeNotedIsRefusedUnlessItEndsSomething(t *testing.T) {
-	f := openFence(filepath.Join(t.TempDir(), "absent"), func() time.Duration { return 1 })
-	_, err := f.enter(t.Context(), 3, false)
+	f := openFence(statedisk.New(filepath.Join(t.TempDir(), "absent")), func() time.Duration { return 1 })
+	_, err := f.enter(t.Context(), 3, changeRequest)
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "save epoch 3 (nothing was changed)")
-	_, err = f.enter(t.Context(), 3, true)
+	_, err = f.enter(t.Context(), 3, safeRequest)
 	require.NoError(t, err)
-	_, err = f.enter(t.Context(), 2, true)
+	_, err = f.enter(t.Context(), 2, safeRequest)
 	require.ErrorContains(t, err, "fenced", "it is known all the same")
 }
 
@@ -59,45 +61,45 @@ func TestAnAgentThatLostItsRecordListensFirst(t *testing.T) {
 			dir := t.TempDir()
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "epoch"), []byte(content), 0o600))
 			now := time.Hour
-			f := openFence(dir, func() time.Duration { return now })
+			f := openFence(statedisk.New(dir), func() time.Duration { return now })
 			require.Contains(t, f.Damage(), "corrupted")
-			enter := func(epoch uint64, safe bool) error {
-				leave, err := f.enter(t.Context(), epoch, safe)
+			enter := func(epoch uint64, kind requestKind) error {
+				leave, err := f.enter(t.Context(), epoch, kind)
 				if err == nil {
 					leave()
 				}
 				return err
 			}
-			require.NoError(t, enter(3, true), "a fault can be ended at any time")
+			require.NoError(t, enter(3, safeRequest), "a fault can be ended at any time")
 			// A replaced controller comes first.
-			require.ErrorContains(t, enter(3, false), "retry in 30s")
+			require.ErrorContains(t, enter(3, changeRequest), "retry in 30s")
 			now += 20 * time.Second
-			require.ErrorContains(t, enter(4, false), "retry in 10s")
-			require.ErrorContains(t, enter(3, false), "fenced")
+			require.ErrorContains(t, enter(4, changeRequest), "retry in 10s")
+			require.ErrorContains(t, enter(3, changeRequest), "fenced")
 			now += 10 * time.Second
-			require.ErrorContains(t, enter(3, false), "fenced")
-			require.NoError(t, enter(4, false))
+			require.ErrorContains(t, enter(3, changeRequest), "fenced")
+			require.NoError(t, enter(4, changeRequest))
 			require.Empty(t, f.Damage())
-			require.EqualValues(t, 4, openFence(dir, f.now).Highest())
+			require.EqualValues(t, 4, openFence(statedisk.New(dir), f.now).Highest())
 		})
 	}
 }
 
 func TestHigherEpochWaitsForRunningRequests(t *testing.T) {
-	f := openFence(t.TempDir(), func() time.Duration { return 1 })
-	older, err := f.enter(t.Context(), 1, false)
+	f := openFence(statedisk.New(t.TempDir()), func() time.Duration { return 1 })
+	older, err := f.enter(t.Context(), 1, changeRequest)
 	require.NoError(t, err)
-	same, err := f.enter(t.Context(), 1, false)
+	same, err := f.enter(t.Context(), 1, changeRequest)
 	require.NoError(t, err, "requests of one controller run side by side")
 	same()
-	_, err = f.enter(t.Context(), 2, true)
+	_, err = f.enter(t.Context(), 2, safeRequest)
 	require.NoError(t, err, "ending a fault waits for nobody")
-	_, err = f.enter(t.Context(), 1, true)
+	_, err = f.enter(t.Context(), 1, safeRequest)
 	require.Error(t, err)
 
 	entered := make(chan error)
 	go func() {
-		leave, err := f.enter(context.Background(), 2, false)
+		leave, err := f.enter(context.Background(), 2, changeRequest)
 		if err == nil {
 			leave()
 		}
@@ -113,7 +115,7 @@ func TestHigherEpochWaitsForRunningRequests(t *testing.T) {
 
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err = f.enter(gone, 3, false)
+	_, err = f.enter(gone, 3, changeRequest)
 	require.ErrorIs(t, err, context.Canceled, "a caller that went away is not served")
 	require.EqualValues(t, 2, f.Highest())
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/node/collect"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
 	"github.com/mooring-dev/mooring/bpf/kernel"
@@ -28,6 +29,7 @@ type fixture struct {
 	clock     func() time.Duration
 	history   resize.History
 	log       io.Writer
+	disk      *statedisk.Disk
 }
 
 func newFixture(t testing.TB) *fixture { return &fixture{Node: *fakenode.NewNode(t)} }
@@ -53,11 +55,11 @@ func (f *fixture) agent(t testing.TB) *Agent {
 }
 
 func (f *fixture) environment() environment {
-	env := environment{files: f.Files, clock: f.clock}
+	env := environment{files: f.Files, clock: f.clock, disk: f.disk}
 	if env.clock == nil {
 		env.clock = kernel.BootTime
 	}
-	env.sources = func(*Config, func(int) bool) (sources, error) {
+	env.sources = func(*Config, *statedisk.Disk, func(int) bool) (sources, error) {
 		s := sources{instances: f}
 		if f.Pods != nil {
 			s.pods = f.Pods

@@ -131,7 +131,7 @@ func (s controllerServer) Watch(r *agentpb.WatchRequest, stream grpc.ServerStrea
 
 // Apply implements agentpb.AgentServer.
 func (s controllerServer) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
-	leave, err := s.agent.fence.enter(ctx, r.GetEpoch(), r.GetWithdraw() || r.GetDryRun())
+	leave, err := s.agent.fence.enter(ctx, r.GetEpoch(), kindOf(r))
 	if err != nil {
 		return nil, statusOf(err)
 	}

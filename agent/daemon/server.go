@@ -139,6 +139,11 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 		}
 		return &agentpb.ApplyReply{Instance: sanitizeUTF8(f.Instance), Fault: faultToPB(*f)}, nil
 	}
+	if startsChange(r) {
+		if err := s.agent.host.AdmitChange(); err != nil {
+			return nil, err
+		}
+	}
 	switch d := r.GetDesired().(type) {
 	case *agentpb.ApplyRequest_Placement:
 		var node *int
@@ -212,6 +217,18 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 	}
 	return nil, reject.Because(agentpb.Rejection_UNSUPPORTED, "", reject.Invalid(errors.New(
 		"the request contains no placement, size, burst, resize, fit, cache, reserve, fault or policy that this agent knows")))
+}
+
+// startsChange is false for rollbacks, which are always tried, and for faults and stepwise resizes, whose managers tell a
+// new request from a repeated one.
+func startsChange(r *agentpb.ApplyRequest) bool {
+	switch d := r.GetDesired().(type) {
+	case *agentpb.ApplyRequest_Policy, *agentpb.ApplyRequest_Fault, *agentpb.ApplyRequest_Resize:
+		return false
+	case *agentpb.ApplyRequest_Reserve:
+		return d.Reserve.GetGrows() && d.Reserve.GetPeriod().AsDuration() > 0
+	}
+	return !r.GetGivesBack()
 }
 
 func (s *Server) applyFault(ctx context.Context, r *agentpb.ApplyRequest, d *agentpb.FaultSpec) (*agentpb.ApplyReply, error) {

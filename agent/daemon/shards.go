@@ -20,7 +20,7 @@ type shardsServer struct {
 func (s shardsServer) SetComparisons(
 	ctx context.Context, r *agentpb.SetComparisonsRequest,
 ) (*agentpb.SetComparisonsReply, error) {
-	leave, err := s.agent.fence.enter(ctx, r.GetEpoch(), true)
+	leave, err := s.agent.fence.enter(ctx, r.GetEpoch(), safeRequest)
 	if err != nil {
 		return nil, statusOf(err)
 	}

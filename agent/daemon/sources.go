@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/discovery"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/policy"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 )
 
 // mergedSource discovers instances in the node's pods and in its standalone processes.
@@ -67,14 +68,14 @@ func (s *sources) prefetch(ctx context.Context) {
 }
 
 // openSources sets up discovery. guest identifies the agent's own processes inside the cgroups of instances.
-func openSources(cfg *Config, guest func(pid int) bool) (sources, error) {
+func openSources(cfg *Config, disk *statedisk.Disk, guest func(pid int) bool) (sources, error) {
 	o := discovery.Options{ProcRoot: cfg.ProcRoot, CgroupRoot: cfg.CgroupRoot, Guest: guest, KubepodsRoots: []string{cfg.KubeletCgroupRoot}}
 	// Some hardened hosts hide process 1 even from root. The agent's own network namespace then counts as the host's.
 	if _, err := os.Readlink(filepath.Join(cfg.ProcRoot, "1/ns/net")); err != nil {
 		o.HostPID = os.Getpid()
 	}
 	if !cfg.Kubernetes {
-		processes := collect.KeepIdentities(discovery.NewStandalone(o), cfg.StateDir)
+		processes := collect.KeepIdentities(discovery.NewStandalone(o), disk)
 		return sources{instances: processes, processes: processes}, nil
 	}
 	client, err := discovery.NewClient(cfg.Kubeconfig)
@@ -83,7 +84,7 @@ func openSources(cfg *Config, guest func(pid int) bool) (sources, error) {
 	}
 	k := discovery.NewKubernetes(client.Pods(), cfg.NodeName, o)
 	api := discovery.NewAPIServer(client.REST, cfg.NodeName)
-	processes := collect.KeepIdentities(k.Standalone(), cfg.StateDir)
+	processes := collect.KeepIdentities(k.Standalone(), disk)
 	return sources{
 		instances: mergedSource{kubernetes: k, standalone: processes}, processes: processes,
 		pods: k, api: api, apiAddress: client.Address, secrets: discovery.NewSecrets(client.Secrets), useSpecs: k.UseSpecs,

@@ -14,7 +14,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/resources/recording"
 )
 
-// tick runs the collectors in order and publishes their results as one snapshot.
+// tick runs the collectors in order and publishes their results as one snapshot. It must not touch the state disk, or
+// take a lock that is held during a write to it.
 func (a *Agent) tick(ctx context.Context) {
 	how, connected := a.runtime.How()
 	next := &state.Snapshot{
@@ -91,7 +92,7 @@ func (a *Agent) tick(ctx context.Context) {
 	})
 	a.autoscale.Report(next)
 	a.volumes.Add(next)
-	timed("gap", func() (err error) { next.Gap, err = a.gap.Tick(next.Time); return err })
+	timed("gap", func() error { return a.reportStateDisk(next) })
 	a.snapshots.Publish(next)
 	if recording.Enabled {
 		a.captureTick(next)

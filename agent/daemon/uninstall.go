@@ -17,6 +17,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/advisor/inspection"
 	"github.com/mooring-dev/mooring/agent/node/collect"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/resources/capacity"
 	"github.com/mooring-dev/mooring/agent/resources/isolation"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
@@ -153,7 +154,7 @@ var ownFiles = []string{
 // isStateFile reports whether name is one of ownFiles, or a temporary or corrupted copy of one.
 func isStateFile(name string) bool {
 	name, _, _ = strings.Cut(strings.TrimSuffix(name, atomicfile.TempSuffix), ".damaged-")
-	return slices.Contains(ownFiles, name)
+	return slices.Contains(ownFiles, name) || strings.HasPrefix(name, statedisk.CheckPrefix)
 }
 
 // storedData describes an entry of the state directory that holds measurements or records, or returns "".

@@ -189,6 +189,7 @@ func New(o Options) (*Controller, error) {
 	c.source = wiring.NewSource(c.r, c.queues)
 	c.r.Liveness.Nodes, c.r.Liveness.Changed = c.fleet, c.source.Verdict
 	c.registry.MustRegister(wiring.NewGauges(c.cached, c.queues.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
+	c.registry.MustRegister(wiring.StateDisks(c.fleet.FailingStateDisks))
 	return c, nil
 }
 

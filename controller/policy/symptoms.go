@@ -78,7 +78,7 @@ func (lv *Liveness) observe(p *v1alpha1.DatabasePolicy, m inventory.Member, r *r
 	o.server, o.timedOut = fmt.Sprint(pod.UID, "/", in.GetMainPid()), inventory.ProbeTimesOut(in)
 	r.wasUp = r.wasUp || o.ready && in != nil && (p.Spec.Probe == nil || inventory.PassesProbe(in))
 	switch {
-	case o.inTransition, in == nil && o.ready && (!r.wasUp || s.Reply.CannotSavePolicyOf(string(pod.UID))):
+	case o.inTransition, in == nil && o.ready && !r.wasUp:
 	case in == nil:
 		o.symptom = noServer
 	case underFault(s.Reply, in):

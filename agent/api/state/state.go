@@ -352,6 +352,9 @@ type Fault struct {
 	Residue  []string `json:"residue,omitempty"`
 }
 
+// CapabilityStateDisk is present only while the disk of the agent's state directory accepts no writes.
+const CapabilityStateDisk = "state-disk"
+
 // Capability is the result of testing one feature on this node.
 type Capability struct {
 	Name string `json:"name"`

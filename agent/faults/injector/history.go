@@ -138,7 +138,7 @@ func (ma *Manager) saveHistory(beginning ...*activeFault) {
 		all = append(all, historyEntry{f.Fault, f.request})
 	}
 
-	err := host.SaveState(ma.historyFile(), all)
+	err := ma.host.Disk().Try(func() error { return host.SaveState(ma.historyFile(), all) })
 	if err != nil {
 		ma.log.Warn("cannot save the fault history", "component", "chaos", "err", err)
 	}

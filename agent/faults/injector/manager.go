@@ -1,12 +1,9 @@
 package injector
 
 import (
-	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/change"
@@ -100,7 +97,7 @@ type Manager struct {
 	executor *change.Executor
 
 	// mu guards the following fields and the faults, and serializes their start and end.
-	mu     sync.Mutex
+	mu     tableLock
 	faults map[string]*activeFault
 	// endedCount counts the faults that have ended, including those in the saved history.
 	endedCount int
@@ -114,10 +111,12 @@ type Manager struct {
 // NewManager returns a Manager. Its faults cannot change a file while the executor of settings changes it.
 // Call Recover next, and Attach before the first Start.
 func NewManager(h *host.Host, snapshots *snapshot.Store, handlers *Handlers, j change.Journal, settings *change.Executor, log *slog.Logger) *Manager {
-	return &Manager{
+	ma := &Manager{
 		host: h, snapshots: snapshots, handlers: handlers, log: log,
 		executor: change.NewExecutor(handlers.byClass, j, settings), faults: map[string]*activeFault{},
 	}
+	ma.mu.describe = ma.describeTable
+	return ma
 }
 
 // Attach adds the dependencies whose creation can fail, and therefore comes after recovery.
@@ -175,28 +174,6 @@ func (ma *Manager) activeFaults() []state.Fault {
 		}
 	}
 	return out
-}
-
-// Report adds all faults and their hit counts to a snapshot, newest first.
-func (ma *Manager) Report(next *state.Snapshot) error {
-	ma.mu.Lock()
-	defer ma.mu.Unlock()
-	var errs []error
-	for _, f := range ma.faults {
-		if f.Phase == state.FaultActive {
-			hits, err := ma.handlers.hits(f)
-			if err != nil {
-				errs = append(errs, fmt.Errorf("read hits of %q: %w", f.UID, err))
-			} else {
-				f.Hits = max(f.Hits, hits)
-			}
-		}
-		next.Faults = append(next.Faults, f.Fault)
-	}
-	slices.SortFunc(next.Faults, func(x, y state.Fault) int {
-		return y.Started.Compare(x.Started)
-	})
-	return errors.Join(errs...)
 }
 
 // planLines describes the changes of the fault, with deadlines as times of day.

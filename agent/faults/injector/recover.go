@@ -44,7 +44,9 @@ func (ma *Manager) Recover(records []journal.Record) (settings [][]byte, err err
 		ma.adoptAll(group, undone)
 		errs = append(errs, err)
 	}
-	errs = append(errs, keeper.Sweep(keeperDir(ma.host), func(uid string) bool { return open[uid] && ma.stuck(uid) }))
+	errs = append(errs, ma.host.Disk().Try(func() error {
+		return keeper.Sweep(keeperDir(ma.host), func(uid string) bool { return open[uid] && ma.stuck(uid) })
+	}))
 	return settings, errors.Join(errs...)
 }
 
@@ -90,7 +92,5 @@ func (ma *Manager) stuck(uid string) bool {
 
 // Notes describes the journal records that Recover could not decode.
 func (ma *Manager) Notes() []string {
-	ma.mu.Lock()
-	defer ma.mu.Unlock()
-	return slices.Clone(ma.skipped)
+	return slices.Clone(ma.mu.view().notes)
 }

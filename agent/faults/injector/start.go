@@ -58,6 +58,9 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	if err := chaos.Validate(spec); err != nil {
 		return nil, nil, reject.Invalid(err)
 	}
+	if err := ma.host.AdmitChange(); err != nil {
+		return nil, nil, err
+	}
 	f, err := ma.plan(spec, o)
 	if err != nil {
 		return nil, nil, err

@@ -19,8 +19,6 @@ const (
 	// TickSaveInterval is how often TickedFile is updated. After a crash, the reported downtime can be
 	// too long by this much.
 	TickSaveInterval = 10 * time.Second
-	// stalledAfter is how long an update may take before the disk counts as stalled.
-	stalledAfter = 15 * time.Second
 )
 
 // Gap measures how long the node had no running agent. It is safe for concurrent use.
@@ -32,9 +30,8 @@ type Gap struct {
 
 	mu     sync.Mutex
 	before *time.Duration
-	// savedAt is the tick of the latest update, saving is true until that returns, and unsaved is its error.
+	// savedAt is the tick of the latest update, and unsaved is its error.
 	savedAt time.Time
-	saving  bool
 	unsaved error
 }
 
@@ -56,7 +53,7 @@ func NewGap(stateDir string) *Gap {
 func (g *Gap) LastTick() time.Time { return g.previous }
 
 // Tick returns the time between the previous agent's last tick and this agent's first, or nil if there was no previous
-// agent. Its error describes the state disk, which Tick itself does not touch.
+// agent. It does not touch the disk.
 func (g *Gap) Tick(now time.Time) (*time.Duration, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -65,9 +62,6 @@ func (g *Gap) Tick(now time.Time) (*time.Duration, error) {
 		g.before = new(max(0, now.Sub(g.previous)))
 	}
 
-	if g.saving && now.Sub(g.savedAt) > stalledAfter {
-		return g.before, fmt.Errorf("the disk of %s does not respond", filepath.Dir(g.path))
-	}
 	return g.before, errors.Join(g.unread, g.unsaved)
 }
 
@@ -79,14 +73,12 @@ func (g *Gap) Keep(_ context.Context, s *state.Snapshot) {
 		return
 	}
 	g.savedAt = s.Time
-	g.saving = true
 	g.mu.Unlock()
 
 	err := g.Save(s.Time)
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.saving = false
 	g.unsaved = err
 }
 

@@ -3,13 +3,10 @@ package collect
 import (
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
@@ -36,27 +33,4 @@ func TestALateTickIsKeptNowAndThen(t *testing.T) {
 	g.Keep(t.Context(), &state.Snapshot{Time: begun.Add(time.Minute)})
 	_, err = g.Tick(begun.Add(time.Minute))
 	require.ErrorContains(t, err, "save the agent's activity time")
-}
-
-func TestAStalledDiskIsNamedAndStopsNoTick(t *testing.T) {
-	dir := t.TempDir()
-	g := NewGap(dir)
-	require.NoError(t, unix.Mkfifo(g.path, 0o600)) // opening it blocks until there is a reader
-
-	begun := time.Unix(1.7e9, 0)
-	var keeping sync.WaitGroup
-	keeping.Go(func() { g.Keep(t.Context(), &state.Snapshot{Time: begun}) })
-
-	require.EventuallyWithT(t, func(t *assert.CollectT) {
-		_, err := g.Tick(begun.Add(time.Minute))
-		assert.EqualError(t, err, "the disk of "+dir+" does not respond")
-	}, time.Minute, time.Millisecond)
-
-	reader, err := os.Open(g.path)
-	require.NoError(t, err)
-	defer reader.Close()
-	keeping.Wait()
-
-	_, err = g.Tick(begun.Add(time.Minute))
-	require.NoError(t, err)
 }

@@ -2,12 +2,14 @@ package collect
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/node/discovery"
 	"github.com/mooring-dev/mooring/agent/node/host"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 )
 
 // IdentitiesFile is the state file of instance IDs.
@@ -22,17 +24,17 @@ type IdentitySource interface {
 
 type savedIdentities struct {
 	source IdentitySource
-	path   string
+	file   *statedisk.File
 	saved  []discovery.Identity
 }
 
 // KeepIdentities returns a source whose IDs survive an agent restart. It is not safe for concurrent use.
 // Without a readable file, IDs are assigned as on a new node.
-func KeepIdentities(source IdentitySource, stateDir string) discovery.Source {
-	s := &savedIdentities{source: source, path: filepath.Join(stateDir, IdentitiesFile)}
+func KeepIdentities(source IdentitySource, disk *statedisk.Disk) discovery.Source {
+	s := &savedIdentities{source: source, file: disk.File(IdentitiesFile)}
 
 	// Without the file, discovery derives the IDs again.
-	s.saved, _ = host.LoadState[[]discovery.Identity]("the file of instance IDs", s.path)
+	s.saved, _ = host.LoadState[[]discovery.Identity]("the file of instance IDs", s.file.Path())
 	if s.saved != nil {
 		source.Remember(s.saved)
 	}
@@ -40,18 +42,31 @@ func KeepIdentities(source IdentitySource, stateDir string) discovery.Source {
 	return s
 }
 
-// Instances implements pods.Source.
+// Instances implements pods.Source. It does not wait for the disk.
 func (s *savedIdentities) Instances(ctx context.Context) (discovery.Result, error) {
 	found, err := s.source.Instances(ctx)
-	now := s.source.Identities()
-	if err != nil || slices.Equal(now, s.saved) {
+	if err != nil {
 		return found, err
 	}
 
-	if err := host.SaveState(s.path, now); err != nil {
+	err = errors.Join(s.save(s.source.Identities()), s.file.Err())
+	if err != nil {
 		found.Unresolved = append(found.Unresolved, fmt.Sprintf("save instance IDs: %v", err))
-	} else {
-		s.saved = now
 	}
 	return found, nil
+}
+
+func (s *savedIdentities) save(now []discovery.Identity) error {
+	if slices.Equal(now, s.saved) {
+		return nil
+	}
+
+	data, err := json.Marshal(now)
+	if err != nil {
+		return err
+	}
+
+	s.file.Set(data)
+	s.saved = now
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
@@ -69,13 +68,16 @@ func (pr *Probes) Prober() *activeprobe.Prober { return pr.prober }
 // restoreRefusals loads the saved login failures into the prober, and registers a callback that saves
 // new ones.
 func (pr *Probes) restoreRefusals() error {
-	path := filepath.Join(pr.host.StateDir(), RefusedFile)
-	data, readErr := os.ReadFile(path)
+	file := pr.host.Disk().File(RefusedFile)
+	data, readErr := os.ReadFile(file.Path())
 	if errors.Is(readErr, os.ErrNotExist) {
 		readErr = nil
 	}
 	return errors.Join(readErr, pr.prober.Restore(data, func(data []byte) {
-		if err := host.WriteState(path, data); err != nil {
+		file.Set(data)
+
+		err := file.AwaitBriefly(context.Background()) // all probes wait meanwhile
+		if err != nil {
 			pr.log.Warn("cannot save the failed logins", "component", "active", "err", err)
 		}
 	}))

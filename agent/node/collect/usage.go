@@ -103,7 +103,7 @@ func (u *Usage) OpenLatency(setting string) []state.Capability {
 	if setting != "off" {
 		var err error
 
-		u.latency, err = iolatency.OpenIOLatency(nearestExistingDir(u.host.StateDir()))
+		u.latency, err = iolatency.OpenIOLatency(u.selfTestDir())
 		if err != nil {
 			block, fsync = err, err
 		} else {
@@ -155,6 +155,14 @@ func forEachUnchanged(before, next *state.Snapshot, take func(old, in *state.Ins
 			take(old, in)
 		}
 	}
+}
+
+// selfTestDir returns where the self-test of the block probe writes its file.
+func (u *Usage) selfTestDir() string {
+	if u.host.Disk().Err() != nil {
+		return os.TempDir()
+	}
+	return nearestExistingDir(u.host.StateDir())
 }
 
 // nearestExistingDir returns dir or its nearest existing ancestor. The state directory does not exist if only

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/agent/system/safefile"
 )
@@ -24,6 +25,8 @@ type Config struct {
 	Cgroups                                 *cgroup.FS
 	// Clock reads CLOCK_BOOTTIME.
 	Clock func() time.Duration
+	// Disk is that of StateDir. New creates it if it is nil.
+	Disk *statedisk.Disk
 }
 
 // Host reads the state of the node. It is safe for concurrent use.
@@ -33,7 +36,12 @@ type Host struct {
 }
 
 // New returns the Host that cfg describes.
-func New(cfg Config) *Host { return &Host{cfg: cfg} }
+func New(cfg Config) *Host {
+	if cfg.Disk == nil {
+		cfg.Disk = statedisk.New(cfg.StateDir)
+	}
+	return &Host{cfg: cfg}
+}
 
 // ProcRoot returns the mount point of procfs.
 func (h *Host) ProcRoot() string { return h.cfg.ProcRoot }
@@ -46,6 +54,9 @@ func (h *Host) CgroupRoot() string { return h.cfg.CgroupRoot }
 
 // StateDir returns the directory of the agent's state files.
 func (h *Host) StateDir() string { return h.cfg.StateDir }
+
+// Disk returns the disk of the state directory.
+func (h *Host) Disk() *statedisk.Disk { return h.cfg.Disk }
 
 // BootID identifies the current boot. Inode numbers and deadlines are valid only within one boot.
 func (h *Host) BootID() string { return h.cfg.BootID }

@@ -8,8 +8,18 @@ import (
 	"os"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/system/atomicfile"
 )
+
+// AdmitChange rejects a new change while the state disk could not record it.
+func (h *Host) AdmitChange() error {
+	err := h.Disk().Err()
+	if err != nil {
+		return reject.Refused(fmt.Errorf("no change can start on this node, because %w; repair the disk or free space on it", err))
+	}
+	return nil
+}
 
 // SaveState atomically replaces a state file with a value in JSON.
 func SaveState(path string, value any) error {

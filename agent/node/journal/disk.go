@@ -6,10 +6,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 )
 
 // disk contains the file operations, so that tests can inject failures.
@@ -18,6 +20,8 @@ type disk struct {
 	sync     func(f *os.File) error
 	truncate func(f *os.File, size int64) error
 	rename   func(from, to string) error
+	// stalled returns an error while a write would block.
+	stalled func() error
 }
 
 func realDisk() disk {
@@ -26,6 +30,7 @@ func realDisk() disk {
 		sync:     (*os.File).Sync,
 		truncate: (*os.File).Truncate,
 		rename:   os.Rename,
+		stalled:  func() error { return nil },
 	}
 }
 
@@ -40,37 +45,6 @@ func makeDir(dir string, d disk) error {
 	return syncDir(filepath.Dir(dir), d)
 }
 
-// takeLock locks path exclusively until the returned file is closed.
-func takeLock(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("open journal lock: %w", err)
-	}
-	err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	if errors.Is(err, unix.EWOULDBLOCK) {
-		err = fmt.Errorf("journal in %s is in use by %s: only one agent may run on a node; stop the other one first", filepath.Dir(path), holder(path))
-		return nil, errors.Join(err, f.Close())
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("lock journal: %w", err), f.Close())
-	}
-	// The PID is only used in the error above, so ignore write errors such as a full disk.
-	if err := f.Truncate(0); err == nil {
-		_, _ = fmt.Fprintf(f, "%d\n", os.Getpid())
-	}
-	return f, nil
-}
-
-// holder names the process that wrote the lock file.
-func holder(path string) string {
-	b, err := os.ReadFile(path)
-	pid := strings.TrimSpace(string(b))
-	if err != nil || pid == "" {
-		return "another process"
-	}
-	return "process " + pid
-}
-
 // saveDamaged saves the damaged file under another name and returns the message for Damage. It uses a hard
 // link, so that the file "journal" exists at all times.
 func (j *Journal) saveDamaged(unreadable int, readErr error) string {
@@ -80,14 +54,30 @@ func (j *Journal) saveDamaged(unreadable int, readErr error) string {
 	}
 	saved := fmt.Sprintf("open records recovered: %d", len(j.open))
 	aside := filepath.Join(j.dir, "journal.damaged-"+time.Now().UTC().Format("20060102T150405.000000Z"))
-	err := os.Link(j.path(), aside)
-	if err != nil && !errors.Is(err, fs.ErrExist) {
-		err = os.Rename(j.path(), aside)
-	}
+	err := j.setAside(aside)
 	if err != nil {
 		return fmt.Sprintf("%s), %s; the damaged file could not be saved: %v", what, saved, err)
 	}
 	return fmt.Sprintf("%s), %s; the damaged file is saved as %s", what, saved, aside)
+}
+
+func (j *Journal) setAside(aside string) error {
+	err := j.disk.stalled()
+	if err != nil {
+		return err
+	}
+
+	err = os.Link(j.path(), aside)
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		return os.Rename(j.path(), aside)
+	}
+	return err
+}
+
+// isFailure reports whether an error comes from a disk that can recover, unlike a wrong path or a missing permission.
+func isFailure(err error) bool {
+	failures := []error{unix.EROFS, unix.ENOSPC, unix.EDQUOT, unix.EIO, statedisk.ErrStalled}
+	return slices.ContainsFunc(failures, func(failure error) bool { return errors.Is(err, failure) })
 }
 
 // rewrite replaces the journal with a new file that contains only the open records. An error before the

@@ -30,6 +30,8 @@ func (b *badDisk) disk() disk {
 		return unix.EIO
 	}
 	return disk{
+		stalled: b.real.stalled,
+
 		write: func(f *os.File, p []byte) error {
 			fails, has := b.fail("write")
 			if !fails {

@@ -27,10 +27,11 @@
 // as "journal.damaged-TIME". Open succeeds, and Damage reports the problem. A corrupted "-" line reopens
 // its record, so the rollback is repeated rather than lost.
 //
-// If the disk is full, Open still loads the records and continues with the old file.
+// If the disk is full, Open still loads the records and continues with the old file. It also loads them from a
+// read-only or stalled disk. The first write after the disk has recovered rewrites the file.
 //
 // # Concurrency
 //
-// A Journal is safe for concurrent use. Its methods block on fsync. A flock on the file "lock" restricts
-// each directory to one process.
+// A Journal is safe for concurrent use. Its methods block on fsync. Flocks on the file "lock" and on the
+// directory restrict it to one process.
 package journal

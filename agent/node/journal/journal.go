@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 )
 
 // compactAt is the minimum file size, in bytes, at which the journal is compacted.
@@ -17,10 +19,10 @@ const compactAt = 1 << 20
 type Journal struct {
 	dir  string
 	disk disk
-	lock *os.File
 
-	mu   sync.Mutex
-	open []Record
+	mu    sync.Mutex
+	locks locks
+	open  []Record
 	// file is nil when no file could be written yet.
 	file *os.File
 	// size is the file offset after the last synced record.
@@ -38,28 +40,35 @@ type Journal struct {
 
 // Open opens and replays the journal in dir, creating dir with mode 0700 if needed. A damaged file is
 // not an error: see Damage. Open fails if the directory is unusable or locked by another process, which
-// the error names.
+// the error names. On a disk that accepts no writes, it loads the records, and writes fail until the disk recovers.
 func Open(dir string) (*Journal, error) {
 	return open(dir, realDisk())
 }
 
+// OpenOn is like Open, and starts no write while the given disk is stalled.
+func OpenOn(dir string, state *statedisk.Disk) (*Journal, error) {
+	d := realDisk()
+	d.stalled = state.Stalled
+	return open(dir, d)
+}
+
 func open(dir string, d disk) (*Journal, error) {
-	if err := makeDir(dir, d); err != nil {
+	j := &Journal{dir: dir, disk: d, retryAt: compactAt}
+
+	err := j.locks.take(dir, d)
+	if err != nil && !isFailure(err) {
 		return nil, err
 	}
-	lock, err := takeLock(filepath.Join(dir, "lock"))
+
+	err = j.load(err == nil)
 	if err != nil {
-		return nil, err
-	}
-	j := &Journal{dir: dir, disk: d, lock: lock, retryAt: compactAt}
-	if err := j.load(); err != nil {
-		return nil, errors.Join(err, lock.Close())
+		return nil, errors.Join(err, j.locks.release())
 	}
 	return j, nil
 }
 
-// load replays the file and compacts it.
-func (j *Journal) load() error {
+// load replays the file and compacts it if the disk is writable.
+func (j *Journal) load(writable bool) error {
 	data, rerr := os.ReadFile(j.path())
 	missing := errors.Is(rerr, os.ErrNotExist)
 	entries, unreadable := parse(data)
@@ -67,6 +76,10 @@ func (j *Journal) load() error {
 	damaged := unreadable > 0 || (rerr != nil && !missing)
 	if damaged {
 		j.damage = j.saveDamaged(unreadable, rerr)
+	}
+	if !writable {
+		j.needsRewrite = true
+		return nil
 	}
 	werr := j.rewrite()
 	if werr == nil || j.needsDirSync {
@@ -80,6 +93,10 @@ func (j *Journal) load() error {
 	}
 	// The disk may be full. Continue with the old file, which is intact.
 	f, err := os.OpenFile(j.path(), os.O_WRONLY|os.O_APPEND, 0)
+	if isFailure(err) {
+		j.needsRewrite = true
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}
@@ -150,7 +167,7 @@ func (j *Journal) Close() error {
 	if j.file != nil {
 		err = j.file.Close()
 	}
-	return errors.Join(err, j.lock.Close())
+	return errors.Join(err, j.locks.release())
 }
 
 // write appends one line and syncs it. The caller updates j.open.
@@ -189,6 +206,12 @@ func (j *Journal) truncatePartial() error {
 func (j *Journal) ready() error {
 	if j.closed {
 		return os.ErrClosed
+	}
+	if err := j.disk.stalled(); err != nil {
+		return err
+	}
+	if err := j.locks.take(j.dir, j.disk); err != nil {
+		return err
 	}
 	if j.size > j.retryAt {
 		// Continue if compaction fails: the disk may have space for one more line, but not for a second

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -39,7 +40,9 @@ func TestCompatPolicyFiles(t *testing.T) {
 		local.Probe.Secret, local.Probe.SocketUser, local.Probe.TLS = "", "postgres", state.TLSDisable
 		p.Declared = append(p.Declared, local, gateway, state.Declared{Pod: "invalid"})
 		p.dropInvalid()
-		require.NoError(t, p.write((&Store{host: host.New(host.Config{StateDir: dir})}).policyPath()))
+		data, err := p.encode()
+		require.NoError(t, err)
+		require.NoError(t, host.WriteState(filepath.Join(dir, policyFile), data))
 	}, func(t *testing.T, dir string) {
 		p := compatPolicy(t, dir)
 		want := 2

@@ -34,14 +34,14 @@ func sumOf(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// write saves a policy durably.
-func (p *document) write(path string) error {
+// encode returns the content of a policy's file.
+func (p *document) encode() ([]byte, error) {
 	content, err := json.Marshal(p)
 	if err != nil {
-		return fmt.Errorf("encode policy: %w", err)
+		return nil, fmt.Errorf("encode policy: %w", err)
 	}
 
-	return host.SaveState(path, savedPolicy{Version: fileVersion, Sum: sumOf(content), Policy: content})
+	return json.Marshal(savedPolicy{Version: fileVersion, Sum: sumOf(content), Policy: content})
 }
 
 // readPolicy returns the policy saved at path, or nil if there is none. It renames a corrupted file for

@@ -17,9 +17,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 )
 
 const (
+	policyFile = "policy.json"
 	// maxDeclared bounds the instances declared on one node.
 	maxDeclared = 4096
 	// maxCluster bounds the name of a cluster, in bytes.
@@ -46,18 +48,16 @@ type Store struct {
 	pods     PodSource
 	defaults *pool.Rules
 
-	// mu serializes Set, which waits for the disk.
+	file *statedisk.File
+
+	// mu serializes Set.
 	mu sync.Mutex
-	// dirty is set if the file might differ from the active policy. Guarded by mu.
-	dirty bool
 	// active is nil before the first policy.
 	active atomic.Pointer[document]
 	// note describes a problem with the saved policy.
 	note atomic.Pointer[string]
 	// changed is set until TakeChanged reports a new policy.
 	changed atomic.Bool
-	// unsaved has the notes about a policy that could not be saved.
-	unsaved atomic.Pointer[[]string]
 	// seen is the content of seen.json. Only SaveLocations changes it.
 	seen locationsFile
 }
@@ -83,7 +83,7 @@ type Declarations struct {
 // Open loads the saved policy and passes it to source, which is nil outside Kubernetes. The thresholds in defaults
 // apply unless the policy has its own.
 func Open(h *host.Host, source PodSource, defaults *pool.Rules, log *slog.Logger) *Store {
-	st := &Store{host: h, pods: source, defaults: defaults, log: log}
+	st := &Store{host: h, pods: source, defaults: defaults, log: log, file: h.Disk().File(policyFile)}
 	st.load()
 	return st
 }
@@ -128,39 +128,27 @@ func (st *Store) Set(ctx context.Context, all Declarations, dryRun bool) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if st.active.Load().equal(next) && !st.dirty {
+	if st.active.Load().equal(next) {
 		return nil
 	}
-	if err := next.write(st.policyPath()); err != nil {
-		st.dirty = true
-		st.unsaved.Store(new(st.describeUnsaved(next, err)))
-		return reject.Refused(fmt.Errorf("save policy %q: %w; the previous policy stays active; check that %s is writable and has free space", digest, err, st.host.StateDir()))
+
+	data, err := next.encode()
+	if err != nil {
+		return err
 	}
-	st.dirty = false
+
+	st.file.Set(data)
+	err = st.file.AwaitBriefly(ctx)
+	if err != nil {
+		st.log.Warn("the policy is held in memory until it can be saved", "component", "agent", "digest", digest, "err", err)
+	}
+
 	st.note.Store(nil)
-	st.unsaved.Store(nil)
 	if next.Digest != st.Digest() { // otherwise only Unmatched has changed
 		st.log.Info("policy applied", "component", "agent", "digest", next.Digest, "instances", len(next.Declared))
 	}
 	st.activate(next)
 	return nil
-}
-
-// describeUnsaved explains why each pod that only next declares is not an instance yet.
-func (st *Store) describeUnsaved(next *document, err error) (notes []string) {
-	known := map[string]bool{}
-	if active := st.active.Load(); active != nil {
-		for _, d := range active.Declared {
-			known[d.PodUID] = true
-		}
-	}
-
-	for _, d := range next.Declared {
-		if !known[d.PodUID] {
-			notes = append(notes, "pod "+d.PodUID+": "+agentpb.PolicyUnsaved+units.OneLine(err))
-		}
-	}
-	return notes
 }
 
 // activate applies a policy. It publishes the digest last, because the digest signals that the policy is
@@ -215,9 +203,6 @@ func (st *Store) Notes() []string {
 	if n := st.note.Load(); n != nil {
 		notes = append(notes, *n)
 	}
-	if unsaved := st.unsaved.Load(); unsaved != nil {
-		notes = append(notes, *unsaved...)
-	}
 	p := st.active.Load()
 	if p == nil {
 		return notes
@@ -237,6 +222,6 @@ func (st *Store) Digest() string {
 	return ""
 }
 
-func (st *Store) policyPath() string { return filepath.Join(st.host.StateDir(), "policy.json") }
+func (st *Store) policyPath() string { return filepath.Join(st.host.StateDir(), policyFile) }
 
 func (st *Store) seenPath() string { return filepath.Join(st.host.StateDir(), "seen.json") }

@@ -3,19 +3,18 @@ package policy
 import (
 	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/cmd/test/kit/fakedisk"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
 
@@ -131,52 +130,35 @@ func TestSkippedDeclarationsAreBounded(t *testing.T) {
 	require.Len(t, notes[0], maxIgnoredText)
 }
 
-func TestAPolicyThatCannotBeKeptIsRefusedAndTheOneBeforeStays(t *testing.T) {
+func TestAPolicyIsHeldInMemoryUntilItCanBeSaved(t *testing.T) {
 	a := newStore(t)
-	pod := a.pods.(*fakenode.Pods)
-	require.NoError(t, a.Set(t.Context(), Declarations{Digest: "d1", Pods: []state.Declared{fakenode.Ledger()}}, false))
+	disk := a.host.Disk()
+	device := fakedisk.Under(t, disk)
+	require.NoError(t, a.Set(t.Context(), Declarations{Digest: "d1"}, false))
+	disk.Flush()
 
-	// A directory in the way fails the write for root, too.
-	block := a.policyPath() + ".new"
-	require.NoError(t, os.Mkdir(block, 0o700))
-	err := a.Set(t.Context(), Declarations{Digest: "d2"}, false)
-	require.ErrorIs(t, err, reject.ErrRefused)
-	require.ErrorContains(t, err, `save policy "d2"`)
-	require.ErrorContains(t, err, "the previous policy stays active")
-	require.Len(t, pod.Declared, 1)
-	require.Equal(t, "d1", a.Digest())
+	savedDigest := func() string {
+		p, err := readPolicy(a.policyPath())
+		require.NoError(t, err)
+		return p.Digest
+	}
 
-	require.NoError(t, os.Remove(block))
-	p, err := readPolicy(a.policyPath())
-	require.NoError(t, err)
-	require.Equal(t, "d1", p.Digest)
-	require.NoError(t, a.Set(t.Context(), Declarations{Digest: "d2"}, false))
+	device.Fail(syscall.EROFS)
+	require.NoError(t, a.Set(t.Context(), Declarations{Digest: "d2", Pods: []state.Declared{fakenode.Ledger()}}, false))
+	disk.Flush()
+	require.Len(t, a.pods.(*fakenode.Pods).Declared, 1)
 	require.Equal(t, "d2", a.Digest())
-}
+	require.Equal(t, "d1", savedDigest())
 
-func TestAPodWhosePolicyCannotBeSavedHasANote(t *testing.T) {
-	a := newStore(t)
-	block := a.policyPath() + ".new"
-	require.NoError(t, os.Mkdir(block, 0o700))
-
-	ledger := fakenode.Ledger()
-	policy := Declarations{Digest: "d1", Pods: []state.Declared{ledger}}
-	require.ErrorIs(t, a.Set(t.Context(), policy, false), reject.ErrRefused)
-
-	status := &agentpb.StatusReply{Unresolved: a.Notes()}
-	require.True(t, status.CannotSavePolicyOf(ledger.PodUID))
-	require.False(t, status.CannotSavePolicyOf("another"))
-
-	require.NoError(t, os.RemoveAll(block))
-	require.NoError(t, a.Set(t.Context(), policy, false))
-	require.Empty(t, a.Notes())
+	device.Repair()
+	disk.Check(t.Context())
+	disk.Flush()
+	require.Equal(t, "d2", savedDigest())
 }
 
 func FuzzParsePolicy(f *testing.F) {
 	whole := &document{Digest: "d1", Declared: []state.Declared{fakenode.Ledger()}}
-	path := filepath.Join(f.TempDir(), "policy.json")
-	require.NoError(f, whole.write(path))
-	data, err := os.ReadFile(path)
+	data, err := whole.encode()
 	require.NoError(f, err)
 	f.Add(data)
 	f.Add([]byte(`{"version":1,"sum":"","policy":null}`))

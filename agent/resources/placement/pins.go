@@ -65,7 +65,7 @@ func readPins(dir string) ([]pin, error) {
 }
 
 func (ps *pinStore) save(pins []pin) error {
-	return host.SaveState(filepath.Join(ps.host.StateDir(), PinsFile), pins)
+	return ps.host.Disk().Try(func() error { return host.SaveState(filepath.Join(ps.host.StateDir(), PinsFile), pins) })
 }
 
 // record saves planned cpuset writes before they are applied. A manual pin stays manual until the

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/reject"
@@ -35,7 +36,7 @@ func (rb *rebalancer) ConcludeMove() { rb.conclude(nil, nil) }
 // record. The caller holds the node lock.
 func (rb *rebalancer) checkMove(snap *state.Snapshot, in *state.InstanceStatus, node int) (*moveRecord, error) {
 	now := time.Now()
-	if why := rb.whyNotNow(snap.Instances, in, now); why != "" {
+	if why := rb.whyNotNow(snap.Instances, in, now, rb.faults.ActiveOn); why != "" {
 		return nil, reject.Refused(fmt.Errorf("cannot move %q to node %d now: %s", in.ID, node, why))
 	}
 	p, err := rb.capacity.Pool(snap.Nodes, rb.capacity.Current(snap))
@@ -83,7 +84,7 @@ func (rb *rebalancer) conclude(by *migration, why error) {
 }
 
 // whyNotNow returns why an instance cannot be rebalanced now, or "" if it can.
-func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceStatus, now time.Time) string {
+func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceStatus, now time.Time, faultOn faultLookup) string {
 	if !rb.policy.Rules().Rebalance {
 		return "no NodePool enables rebalancing on this node"
 	}
@@ -102,7 +103,7 @@ func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceSt
 		if _, unfinished := rb.assignments.unfinished(o.Cgroup.ID); unfinished || rb.migrations.of(o.Cgroup.ID) != nil {
 			return fmt.Sprintf("the memory of %q is being migrated", o.ID)
 		}
-		if uid, ok := rb.faults.ActiveOn(o.ID); ok {
+		if uid, ok := faultOn(o.ID); ok {
 			return fmt.Sprintf("fault %q is active on %q", uid, o.ID)
 		}
 		if rb.resizes.Resizing(o.ID) {
@@ -137,12 +138,30 @@ func (rb *rebalancer) ReportMoves(next *state.Snapshot) {
 		}
 		m.Bytes = bytesOutside([]int{m.To}, in.Resources)
 		m.QuietFrom, _ = rb.profiles.Book().QuietFrom(in.ID, next.Time)
-		m.NotNow = rb.whyNotNow(next.Instances, in, next.Time)
+		m.NotNow = rb.whyNotNow(next.Instances, in, next.Time, faultsIn(next))
 	}
 	if last := rb.moves.last.Load(); !last.Began.IsZero() {
 		p.Last = &state.PoolMoved{Instance: last.Instance, From: last.From, To: last.To, Began: last.Began, Moving: last.Moving, Err: last.Err}
 		if in, err := next.Find(last.Instance); err == nil && in.LastMove != nil && in.LastMove.To == strconv.Itoa(last.To) && !in.LastMove.Began.Before(last.Began) {
 			p.Last.Clients = in.LastMove
 		}
+	}
+}
+
+// faultLookup is like Faults.ActiveOn.
+type faultLookup func(instance string) (uid string, ok bool)
+
+// faultsIn is for the tick, because Faults.ActiveOn waits for a fault that is being journaled.
+func faultsIn(snap *state.Snapshot) faultLookup {
+	return func(instance string) (string, bool) {
+		for i := range snap.Faults {
+			f := &snap.Faults[i]
+			if f.Instance == instance && f.Phase != state.FaultEnded {
+				return f.UID, true
+			}
+		}
+
+		in, err := snap.Find(instance)
+		return agentpb.CapsUID, err == nil && in.Isolation != nil && in.Isolation.Capped
 	}
 }

@@ -71,7 +71,7 @@ func TestRebalancerSkipsUnmanagedInstances(t *testing.T) {
 			a.tick(t.Context())
 			in, err := a.Snapshot().Find("/db/orders")
 			require.NoError(t, err)
-			return a.rebalancer.whyNotNow(a.Snapshot().Instances, in, time.Now())
+			return a.rebalancer.whyNotNow(a.Snapshot().Instances, in, time.Now(), a.rebalancer.faults.ActiveOn)
 		}
 		require.Empty(t, why(func() {}))
 		d := f.Result.Instances[0].Declared

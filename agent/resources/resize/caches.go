@@ -57,8 +57,10 @@ type cacheKeeper struct {
 	operations *operationStore
 	log        *slog.Logger
 
-	mu sync.Mutex
-	by map[string]savedCache
+	// file serializes the writes of the state file. The tick takes mu, which is therefore free during a write.
+	file sync.Mutex
+	mu   sync.Mutex
+	by   map[string]savedCache
 }
 
 // KeepCache saves the cache size that a resize ended with, and returns the instance's ID. See Agent.KeepCache.
@@ -181,9 +183,19 @@ func (ck *cacheKeeper) load() {
 	}
 }
 
-// save writes the cache sizes to their state file. The caller holds mu.
+// save writes the cache sizes to their state file. The caller holds mu, which save releases meanwhile.
 func (ck *cacheKeeper) save() error {
-	return host.SaveState(ck.path(), ck.by)
+	ck.mu.Unlock()
+	defer ck.mu.Lock()
+
+	ck.file.Lock()
+	defer ck.file.Unlock()
+
+	ck.mu.Lock()
+	newest := maps.Clone(ck.by)
+	ck.mu.Unlock()
+
+	return host.SaveState(ck.path(), newest)
 }
 
 // replaceCache replaces an entry, or deletes it if keep is false. It does nothing if the entry has

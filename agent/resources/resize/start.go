@@ -34,6 +34,9 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 	if err := sp.operations.checkIdle(&in.Instance, o); err != nil {
 		return nil, nil, err
 	}
+	if err := sp.host.AdmitChange(); err != nil && !o.GivesBack {
+		return nil, nil, err
+	}
 	now := sp.operations.now()
 	r := &Operation{
 		UID: uid, Asked: want, Options: o, Instance: in.ID, PodUID: in.PodUID, Container: in.Container, CgroupID: in.Cgroup.ID, BootID: sp.host.BootID(),

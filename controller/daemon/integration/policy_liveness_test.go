@@ -129,23 +129,6 @@ func TestAnInstanceIsNotCalledDead(t *testing.T) {
 	}
 }
 
-func TestAFullStateDiskIsNamedAndIsNoDeadServer(t *testing.T) {
-	w := fallen(t)
-	w.setReady(corev1.ConditionTrue)
-	w.found().Active = nil
-	w.looks()
-
-	agent := w.agents.nodes["n1"].reply
-	agent.Instances = nil
-	agent.Unresolved = []string{"pod " + string(w.pod(1).UID) + ": " + agentpb.PolicyUnsaved + "no space left on device"}
-	for range 3 {
-		w.after(lookTwice)
-		row, alive := w.looks()
-		require.Contains(t, row.Message, "state disk: no space left on device")
-		require.Nil(t, alive)
-	}
-}
-
 func TestANewInstanceMayBeLostWithItsNode(t *testing.T) {
 	w := fallen(t)
 	w.isNew()

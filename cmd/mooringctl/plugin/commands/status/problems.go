@@ -95,6 +95,7 @@ func (o *Overview) checkInstallation(ctx context.Context, c *plugin.Client, s *p
 	} else {
 		o.checkCertificate(c, "the controller's", f, "mooring_controller_certificate_expiration_timestamp_seconds")
 		o.checkConnections(f)
+		o.checkStateDisks(c, f)
 		o.checkCRDs(c, f)
 		o.checkUsers(c, f)
 	}
@@ -113,7 +114,7 @@ func readMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, pod *
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
 	f, err := system.ReadMetrics(ctx, c, s, pod, "mooring_certificate_", "mooring_controller_certificate_", "mooring_controller_agents",
-		"mooring_controller_crd_outdated", "mooring_controller_users_recorded")
+		"mooring_controller_crd_outdated", "mooring_controller_users_recorded", "mooring_controller_state_disk_failing")
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("pod %s did not respond: check that the API server can reach its metrics port", pod.Name)
 	}
@@ -144,6 +145,18 @@ func (o *Overview) checkConnections(f system.Metrics) {
 			o.problem("the controller has no connection to %.0f of the nodes (%s): see `kubectl -n %s logs %s`",
 				n, state, o.Namespace, o.Controller.Leader)
 		}
+	}
+}
+
+func (o *Overview) checkStateDisks(c *plugin.Client, f system.Metrics) {
+	var nodes []string
+	for _, m := range f["mooring_controller_state_disk_failing"].GetMetric() {
+		nodes = append(nodes, system.Label(m, "node"))
+	}
+
+	if nodes != nil {
+		o.problem("the agent's state disk is full, read-only or stalled on these nodes, so no change can start there: %s; run `%s doctor %s`",
+			abbreviate(nodes), c.Name, nodes[0])
 	}
 }
 

@@ -109,6 +109,9 @@ func TestStatusReportsProblemsOfReadyPods(t *testing.T) {
 		"users are not recorded":                  {leader, valid + crds(0) + gauge("mooring_controller_users_recorded", 0)},
 		"cannot check the CRDs":                   {leader, valid},
 		"cannot check the agents' certificate":    {agent, "<html>"},
+		"state disk is full, read-only or stalled on these nodes, so no change can start there: n0": {
+			leader, valid + crds(0) + gauge(`mooring_controller_state_disk_failing{node="n0"}`, 1),
+		},
 		"2 of the nodes (AgentCertificate)": {
 			leader, valid + crds(0) + gauge(`mooring_controller_agents{state="AgentCertificate"}`, 2),
 		},
