@@ -161,7 +161,7 @@ monitoring-test: ## recording rules and alerts, with promtool and Alertmanager
 
 report-test: ## reports and the web UI in a real browser
 	@$(SETUP) browser
-	go test -tags $(TAGS),browser -count 1 -run 'InABrowser$$' ./controller/web/server ./controller/web/page ./controller/report
+	go test -tags $(TAGS),browser -count 1 -run 'InABrowser$$' ./controller/answers/web/server ./controller/answers/web/page ./controller/answers/web/document ./controller/report
 
 engines-test: vm ## real MySQL, MongoDB and Patroni on this machine; needs micromamba
 	@$(SETUP) engines
@@ -504,7 +504,7 @@ bench-verdicts: need-root ## whether any fault leaves the verdict healthy while 
 bench-compare: testbed ## compare on the load traces in TRACES=DIR, on 16 shards, and on 40 real changes; needs micromamba
 	@$(SETUP) engines
 	$(if $(TRACES),go run ./cmd/test/bench/compare -traces '$(abspath $(TRACES))')
-	go test -tags $(TAGS) -run '^$$' -bench 'SixteenShards|ComparisonReads' ./controller/queries/diagnosis ./agent/storage/history
+	go test -tags $(TAGS) -run '^$$' -bench 'SixteenShards|ComparisonReads' ./controller/answers/diagnosis ./agent/storage/history
 	$(SCENARIO_TEST) -v -run '^TestBenchCompare$$'
 
 bench-bursts: testbed ## whether autoscaling settles under loads with random bursts

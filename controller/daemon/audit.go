@@ -1,8 +1,8 @@
 package daemon
 
 import (
+	"github.com/mooring-dev/mooring/controller/answers/inspect"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/queries/inspect"
 )
 
 func (c *Controller) registerAudit() {

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
+	"github.com/mooring-dev/mooring/controller/answers/web/server"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
-	"github.com/mooring-dev/mooring/controller/web/server"
 )
 
 // The source suggests the routes; a route counts if a listener's handler matches it.

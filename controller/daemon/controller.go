@@ -25,6 +25,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/mooring-dev/mooring/controller/admission/celrules"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
+	"github.com/mooring-dev/mooring/controller/answers/web/server"
 	"github.com/mooring-dev/mooring/controller/api/crds"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -32,8 +34,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 	"github.com/mooring-dev/mooring/controller/drills/archive"
 	"github.com/mooring-dev/mooring/controller/drills/experiment"
+	"github.com/mooring-dev/mooring/controller/drills/reporting"
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
-	"github.com/mooring-dev/mooring/controller/web/server"
 )
 
 const (
@@ -145,7 +147,8 @@ func New(o Options) (*Controller, error) {
 		OnChange: func(node string) { c.source.Agent(node) }, OnFaults: func(node string) { c.source.Faults(node) },
 	})
 	d := wiring.Dependencies{
-		Kube: &kube.Client{}, Agents: c.fleet, Endpoints: c.fleet.Set, Registry: c.registry, Log: o.Log, Now: time.Now,
+		Pages: reporting.Pages{Experiment: document.WriteExperiment, Workflow: document.WriteWorkflow},
+		Kube:  &kube.Client{}, Agents: c.fleet, Endpoints: c.fleet.Set, Registry: c.registry, Log: o.Log, Now: time.Now,
 		Place:    inventory.AgentLocation{Namespace: o.Namespace, Selector: selector, Port: o.AgentPort},
 		Identity: o.Identity, KeyFile: filepath.Join(o.TLSDir, "tls.key"), NodeTopologies: o.NodeTopologies,
 		RequireVerified: o.RequireVerified,

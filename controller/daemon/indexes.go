@@ -3,10 +3,10 @@ package daemon
 import (
 	"context"
 
+	"github.com/mooring-dev/mooring/controller/answers/inspect"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/queries/inspect"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 // registerIndexPlans also makes the advice for single statements a part of their database's plan. It needs the

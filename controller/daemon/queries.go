@@ -7,11 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
+	"github.com/mooring-dev/mooring/controller/answers/responder"
+	"github.com/mooring-dev/mooring/controller/answers/web/server"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
-	"github.com/mooring-dev/mooring/controller/queries/diagnosis"
-	"github.com/mooring-dev/mooring/controller/queries/responder"
-	"github.com/mooring-dev/mooring/controller/web/server"
 )
 
 // answerQueries answers DiagnosticQueries until ctx ends.

@@ -200,7 +200,7 @@ func TestStoredReportShowsTheCanary(t *testing.T) {
 	e := failover()
 	splitBrain(e)
 	e.Status.Canary.Timeline[1].Evidence = "<script>x</script>"
-	_, data, err := reportWith(e, slowed(0)).Pack()
+	_, data, err := reportWith(e, slowed(0)).Pack(Pages.Experiment)
 	require.NoError(t, err)
 	r, err := Read(data)
 	require.NoError(t, err)
@@ -227,13 +227,4 @@ func TestPartialMeasurementsDoNotPass(t *testing.T) {
 	other.Cluster = "other"
 	e.Status.Targets = append(e.Status.Targets, other)
 	require.Equal(t, v1alpha1.CanaryResultUnknown, CanaryOf(e).Result)
-}
-
-func TestTimelineLabelsStayOnThePage(t *testing.T) {
-	s := timeScale{origin: noon, from: noon, to: noon.Add(241 * time.Second)}
-	for after, want := range map[time.Duration]string{3 * time.Minute: `"middle">+3 min`, 4 * time.Minute: `"end">+4 min`} {
-		var label strings.Builder
-		require.NoError(t, s.label(noon.Add(after)).Render(&label))
-		require.Contains(t, label.String(), "text-anchor="+want)
-	}
 }

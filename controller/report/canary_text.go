@@ -42,7 +42,7 @@ func (c *Canary) measurements() Section {
 	add("Write downtime", withDetail(c.downtime(c.writes()), c.downtimeDetail(c.writes())))
 	add("Could not connect", withDetail(c.downtime(c.logins()), c.downtimeDetail(c.logins())))
 	add("Lost commits", withDetail(c.lost(), c.lostDetail()))
-	if mode := c.replication(); mode != "" {
+	if mode := c.ReplicationMode(); mode != "" {
 		add("Replication", mode)
 	}
 	add("Unknown writes", withDetail(c.unanswered(), c.unansweredDetail()))
@@ -66,7 +66,7 @@ func (c *Canary) objectives() Section {
 func (c *Canary) timeline() Section {
 	s := Section{Title: "Failover timeline", Head: []string{"UTC", "From fault", "Step", "Pod", "Evidence"}}
 	for _, e := range c.Timeline {
-		s.Rows = append(s.Rows, []string{clock(e.Time.Time), offset(e.Time.Sub(c.origin())), stepTitle(e.Step), e.Pod, e.Evidence})
+		s.Rows = append(s.Rows, []string{Clock(e.Time.Time), Offset(e.Time.Sub(c.Origin())), StepTitle(e.Step), e.Pod, e.Evidence})
 	}
 	return s
 }
@@ -100,7 +100,7 @@ func (c *Canary) unknownWrites() Section {
 		if w.Committed != nil {
 			found = map[bool]string{true: "committed", false: "not committed"}[*w.Committed]
 		}
-		s.Rows = append(s.Rows, []string{strconv.FormatInt(w.Number, 10), clock(w.SentAt.Time), found})
+		s.Rows = append(s.Rows, []string{strconv.FormatInt(w.Number, 10), Clock(w.SentAt.Time), found})
 	}
 	if u.Count > int64(len(u.Writes)) {
 		s.Title += fmt.Sprintf(" (first %d of %d)", len(u.Writes), u.Count)
@@ -108,8 +108,8 @@ func (c *Canary) unknownWrites() Section {
 	return s
 }
 
-// origin is the start of the fault on the canary's clock, or the first event if the canary did not record that.
-func (c *Canary) origin() time.Time {
+// Origin is the start of the fault on the canary's clock, or the first event if the canary did not record that.
+func (c *Canary) Origin() time.Time {
 	if e := c.event(v1alpha1.StepFault); e != nil {
 		return e.Time.Time
 	}
@@ -123,7 +123,7 @@ func (c *Canary) downtime(d outage) string {
 	if d.WriteDowntime == nil {
 		return "unknown"
 	}
-	return d.atLeast() + c.format(d.Total.Duration)
+	return d.atLeast() + c.Format(d.Total.Duration)
 }
 
 // atLeast returns the prefix for a downtime that had not ended, or "".
@@ -144,7 +144,7 @@ func (c *Canary) downtimeDetail(d outage) string {
 		return period(d.Periods[0])
 	default:
 		longest := slices.MaxFunc(d.Periods, func(a, b v1alpha1.Period) int { return cmp.Compare(length(a), length(b)) })
-		return fmt.Sprintf("in several periods, the longest %s from %s", c.format(length(longest)), period(longest))
+		return fmt.Sprintf("in several periods, the longest %s from %s", c.Format(length(longest)), period(longest))
 	}
 }
 
@@ -162,7 +162,7 @@ func (c *Canary) lostDetail() string {
 	}
 	text := fmt.Sprintf("of %d acknowledged", c.Acknowledged)
 	if window, known := c.lossWindow(); known && l.Count > 0 {
-		text += fmt.Sprintf("; window of %s, %s", c.format(window), period(*l.Window))
+		text += fmt.Sprintf("; window of %s, %s", c.Format(window), period(*l.Window))
 	}
 	if c.unprovenZero() {
 		text += "; " + c.blindSpot()
@@ -179,8 +179,8 @@ func (c *Canary) blindSpot() string {
 	return fmt.Sprintf("%s, so a loss of up to %s, the longest gap between writes, can go unseen", mode, units.PreciseSeconds(c.writeGap()))
 }
 
-// replication returns the replication mode before the fault, or "" if the canary did not record one.
-func (c *Canary) replication() string {
+// ReplicationMode returns the replication mode before the fault, or "" if the canary did not record one.
+func (c *Canary) ReplicationMode() string {
 	if c.LostCommits == nil {
 		return ""
 	}
@@ -234,10 +234,10 @@ func (c *Canary) splitBrain() string {
 	}
 	slices.Sort(pods)
 	return fmt.Sprintf("%s accepted writes concurrently for %s, starting at %s UTC",
-		strings.Join(clipped(slices.Compact(pods)), " and "), c.format(total), clock(c.SplitBrain.Periods[0].Start.Time))
+		strings.Join(clipped(slices.Compact(pods)), " and "), c.Format(total), Clock(c.SplitBrain.Periods[0].Start.Time))
 }
 
-func stepTitle(s v1alpha1.FailoverStep) string { return cmp.Or(stepTitles[s], string(s)) }
+func StepTitle(s v1alpha1.FailoverStep) string { return cmp.Or(stepTitles[s], string(s)) }
 
 func withDetail(value, detail string) string {
 	if detail == "" {
@@ -246,10 +246,10 @@ func withDetail(value, detail string) string {
 	return value + " (" + detail + ")"
 }
 
-func offset(d time.Duration) string { return fmt.Sprintf("%+.1f s", d.Seconds()) }
-func clock(t time.Time) string      { return t.UTC().Format(clockMillis) }
+func Offset(d time.Duration) string { return fmt.Sprintf("%+.1f s", d.Seconds()) }
+func Clock(t time.Time) string      { return t.UTC().Format(clockMillis) }
 func commits(n int64) string        { return units.Counted(n, "commit") }
 
 func period(p v1alpha1.Period) string {
-	return clock(p.Start.Time) + " to " + clock(p.End.Time) + " UTC"
+	return Clock(p.Start.Time) + " to " + Clock(p.End.Time) + " UTC"
 }

@@ -83,7 +83,7 @@ func (cl *Cluster) useMeasurements(c *Canary) {
 	}
 	switch {
 	case c.stillDown():
-		cl.RecoveryTime = Found{Text: "writes still failed when the canary stopped after " + c.format(c.Downtime.Total.Duration)}
+		cl.RecoveryTime = Found{Text: "writes still failed when the canary stopped after " + c.Format(c.Downtime.Total.Duration)}
 	case c.Downtime != nil:
 		cl.RecoveryTime = measured(c.Downtime.Total.Duration, loginInterval,
 			fmt.Sprintf("the canary measured a write downtime of %s through Service %s", c.downtime(c.writes()), c.Service))
@@ -118,7 +118,7 @@ func (c *Canary) summary() string {
 	case d == nil:
 		parts = append(parts, "Write downtime is unknown.")
 	case d.Ongoing:
-		parts = append(parts, "Writes still failed when the canary stopped after "+c.format(d.Total.Duration)+".")
+		parts = append(parts, "Writes still failed when the canary stopped after "+c.Format(d.Total.Duration)+".")
 	case d.Total.Duration == 0:
 		parts = append(parts, "The canary measured no write downtime.")
 	default:

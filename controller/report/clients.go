@@ -69,8 +69,8 @@ func (r *Report) observe(pod string, steps []guard.Step) *observation {
 	return o
 }
 
-// extremes returns the lowest and highest value of a metric. known is false if no step has it.
-func extremes(steps []guard.Step, f guard.Figure) (low, high float64, known bool) {
+// Extremes returns the lowest and highest value of a metric. known is false if no step has it.
+func Extremes(steps []guard.Step, f guard.Figure) (low, high float64, known bool) {
 	low = math.Inf(1)
 	for _, s := range steps {
 		if v, ok := s.Figures[f]; ok {
@@ -82,7 +82,7 @@ func extremes(steps []guard.Step, f guard.Figure) (low, high float64, known bool
 
 // limit returns the highest normal value of a network metric. known is false without a baseline.
 func (o *observation) limit(f guard.Figure) (limit float64, known bool) {
-	_, high, known := extremes(o.before, f)
+	_, high, known := Extremes(o.before, f)
 	switch {
 	case f != guard.RoundTrip:
 		return 1.5*high + 0.25, known // tolerates two stray events in a step
@@ -95,15 +95,15 @@ func (o *observation) limit(f guard.Figure) (limit float64, known bool) {
 // rose describes how a metric changed, from its baseline to the worst step of the whole outage.
 func (o *observation) rose(f guard.Figure) string {
 	limit, _ := o.limit(f)
-	_, worst, _ := extremes(o.outage(func(s *guard.Step) bool { return s.Figures[f] > limit }), f)
-	return fmt.Sprintf("%s on %s rose from %s to %s", figureTitle(f), o.pod, f.Text(average(o.before)), f.Text(guard.Figures{f: worst}))
+	_, worst, _ := Extremes(o.outage(func(s *guard.Step) bool { return s.Figures[f] > limit }), f)
+	return fmt.Sprintf("%s on %s rose from %s to %s", FigureTitle(f), o.pod, f.Text(average(o.before)), f.Text(guard.Figures{f: worst}))
 }
 
 // abnormal returns the first of the given metrics that exceeds its limit in any step.
 func (o *observation) abnormal(steps []guard.Step, figures ...guard.Figure) (guard.Figure, bool) {
 	for _, f := range figures {
 		limit, known := o.limit(f)
-		if _, high, _ := extremes(steps, f); known && high > limit {
+		if _, high, _ := Extremes(steps, f); known && high > limit {
 			return f, true
 		}
 	}
@@ -120,8 +120,8 @@ const stallSeconds = 5
 // stalled describes a statement that ran unusually long, or is empty. A few blocked statements, such as
 // commits that wait for a synchronous replica, change neither the rate nor the p99 of a read-heavy workload.
 func (o *observation) stalled() string {
-	_, usual, _ := extremes(o.before, guard.OldestRunning)
-	if _, oldest, _ := extremes(o.during, guard.OldestRunning); oldest > usual+stallSeconds {
+	_, usual, _ := Extremes(o.before, guard.OldestRunning)
+	if _, oldest, _ := Extremes(o.during, guard.OldestRunning); oldest > usual+stallSeconds {
 		return fmt.Sprintf("a statement on %s ran for at least %.0f s, and may have been blocked by the fault", o.pod, math.Floor(oldest))
 	}
 	return ""
@@ -129,8 +129,8 @@ func (o *observation) stalled() string {
 
 // unmeasured explains why the statement metrics cannot show that clients were unaffected, or returns "".
 func (o *observation) unmeasured() string {
-	_, _, before := extremes(o.before, guard.Rate)
-	_, _, during := extremes(o.during, guard.Rate)
+	_, _, before := Extremes(o.before, guard.Rate)
+	_, _, during := Extremes(o.during, guard.Rate)
 	unread := func(s guard.Step) bool {
 		_, known := s.Figures[guard.Errors]
 		return !known && s.Figures[guard.Rate] > 0
@@ -171,7 +171,7 @@ func (o *observation) harm(n normal, s *guard.Step) string {
 			seen, _ := other.Figures.LeastErrors()
 			errors = max(errors, seen)
 		}
-		return fmt.Sprintf("%s on %s rose to %s", figureTitle(guard.Errors), o.pod, units.Number(errors))
+		return fmt.Sprintf("%s on %s rose to %s", FigureTitle(guard.Errors), o.pod, units.Number(errors))
 	case exceeds(guard.P99):
 		return o.rose(guard.P99)
 	case timed && rate < n.rate:
@@ -213,7 +213,7 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 	if why := o.unmeasured(); why != "" {
 		return impactf(ImpactUnknown, "%s", why)
 	}
-	_, _, polled := extremes(o.during, guard.RemoteClients)
+	_, _, polled := Extremes(o.during, guard.RemoteClients)
 	switch {
 	case failed:
 		return impactf(ImpactUnknown, "%s, but it is unknown whose connections they were", o.rose(failure))
@@ -248,8 +248,8 @@ func (o *observation) doubt(t *Target) string {
 	case !o.fault.needsRoundTrip():
 		return ""
 	}
-	low, _, baseline := extremes(o.before, guard.RoundTrip)
-	_, _, measured := extremes(o.during, guard.RoundTrip)
+	low, _, baseline := Extremes(o.before, guard.RoundTrip)
+	_, _, measured := Extremes(o.during, guard.RoundTrip)
 	if !baseline || !measured {
 		return "the round-trip time to the clients of " + o.pod + " was not measured both before and during the fault"
 	}
@@ -349,7 +349,7 @@ func (r *Report) judgeClients(t *Target, m *Memory) {
 
 // unseen explains why normal metrics do not show that a target was unaffected, or returns "".
 func (o *observation) unseen(t *Target, m *Memory) string {
-	_, _, hasLag := extremes(o.during, guard.Lag)
+	_, _, hasLag := Extremes(o.during, guard.Lag)
 	switch {
 	case t.hadNoHits():
 		return ""
@@ -365,10 +365,10 @@ func (o *observation) unseen(t *Target, m *Memory) string {
 func (o *observation) lingering(s *guard.Step) string {
 	f, found := o.abnormal([]guard.Step{*s}, guard.RoundTrip, guard.Retransmissions, guard.FailedConnects, guard.Resets, guard.Abandoned)
 	if found {
-		return figureTitle(f)
+		return FigureTitle(f)
 	}
 
-	_, usualOldest, _ := extremes(o.before, guard.OldestRunning)
+	_, usualOldest, _ := Extremes(o.before, guard.OldestRunning)
 	if s.Figures[guard.OldestRunning] > usualOldest+stallSeconds {
 		return "the age of the oldest running statement"
 	}

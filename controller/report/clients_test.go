@@ -122,7 +122,7 @@ func TestNetworkDelayAffectsClientsButNotTheServer(t *testing.T) {
 	require.Equal(t, "Clients were affected outside the server", titles(r))
 	require.Contains(t, Table(r), []string{"clients", "affected"})
 	var page strings.Builder
-	require.NoError(t, r.HTML(&page))
+	require.NoError(t, Pages.Experiment(r, &page))
 	require.Contains(t, page.String(), "<dt>Clients</dt><dd>Affected</dd>")
 	require.Contains(t, page.String(), `aria-label="client round-trip time: 15 ms before, 526 ms during, 15 ms after"`)
 }

@@ -75,13 +75,13 @@ type Found struct {
 	Text string `json:"text"`
 }
 
-// value formats the result. how qualifies an estimate, for example "at most" or "about".
-func (f *Found) value(c *Canary, how string) string {
+// Value formats the result. how qualifies an estimate, for example "at most" or "about".
+func (f *Found) Value(c *Canary, how string) string {
 	switch {
 	case f.Seconds == nil:
 		return "unknown"
 	case f.Measured:
-		return c.format(time.Duration(*f.Seconds*float64(time.Second))) + " (measured)"
+		return c.Format(time.Duration(*f.Seconds*float64(time.Second))) + " (measured)"
 	case *f.Seconds == 0:
 		return "0 s"
 	}

@@ -19,7 +19,7 @@ func TestCompatStoredReports(t *testing.T) {
 	contract.Fixture(t, "experiment", func(t *testing.T, dir string) {
 		r := contract.Filled[Report]()
 		r.Version = version
-		_, data, err := r.Pack()
+		_, data, err := r.Pack(Pages.Experiment)
 		require.NoError(t, err)
 		compatStore(t, filepath.Join(dir, "experiment"), data)
 	}, func(t *testing.T, dir string) {
@@ -31,7 +31,7 @@ func TestCompatStoredReports(t *testing.T) {
 	contract.Fixture(t, "workflow", func(t *testing.T, dir string) {
 		d := contract.Filled[Drill]()
 		d.Version = version
-		data, err := d.Pack()
+		data, err := d.Pack(Pages.Workflow)
 		require.NoError(t, err)
 		compatStore(t, filepath.Join(dir, "workflow"), data)
 	}, func(t *testing.T, dir string) {
@@ -40,7 +40,7 @@ func TestCompatStoredReports(t *testing.T) {
 		require.NoError(t, err)
 		compatWhole(t, data, d)
 		require.Equal(t, "RequestedBy", d.RequestedBy)
-		require.NoError(t, d.HTML(io.Discard))
+		require.NoError(t, Pages.Workflow(d, io.Discard))
 	})
 }
 
@@ -51,7 +51,7 @@ func TestCompatFailover(t *testing.T) {
 		splitBrain(e)
 		r := reportWith(e, slowed(0))
 		e.Status.Verdict = r.Status()
-		_, data, err := r.Pack()
+		_, data, err := r.Pack(Pages.Experiment)
 		require.NoError(t, err)
 		data["experiment.yaml"], err = yaml.Marshal(e)
 		require.NoError(t, err)
@@ -91,7 +91,7 @@ func TestCompatReportsOfARealDrill(t *testing.T) {
 	require.NoError(t, err)
 	compatWhole(t, stored.Items[0].BinaryData, d)
 	require.Equal(t, "admin", d.RequestedBy)
-	require.NoError(t, d.HTML(io.Discard))
+	require.NoError(t, Pages.Workflow(d, io.Discard))
 
 	r := compatReport(t, stored.Items[1].BinaryData)
 	require.Equal(t, "orders-2", r.Targets[0].Pod)
@@ -101,7 +101,7 @@ func compatReport(t *testing.T, data map[string][]byte) *Report {
 	r, err := Read(data)
 	require.NoError(t, err)
 	compatWhole(t, data, r)
-	require.NoError(t, r.HTML(io.Discard))
+	require.NoError(t, Pages.Experiment(r, io.Discard))
 	return r
 }
 

@@ -156,6 +156,6 @@ func TestTheComparisonHasTheChartsOfItsReports(t *testing.T) {
 	require.NotContains(t, r.Targets[0].During, guard.P99)
 
 	var page strings.Builder
-	require.NoError(t, Beside("a", "b", r, r).Render(&page))
+	require.NoError(t, Pages.Beside("a", "b", r, r).Render(&page))
 	require.Contains(t, page.String(), "Statement latency; first run at most 10 ms; second run at most 10 ms")
 }

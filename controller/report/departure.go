@@ -68,7 +68,7 @@ func (r *Report) findDeparture(m *Member, shard []Member) {
 	}
 
 	t.ClientsGone = fmt.Sprintf("%s on %s fell from %s to %s and stayed there",
-		figureTitle(guard.Rate), t.Pod, units.Number(usual), units.Number(after.mean()))
+		FigureTitle(guard.Rate), t.Pod, units.Number(usual), units.Number(after.mean()))
 	r.departures = append(r.departures, departure{t.ClientsGone, certain})
 }
 
@@ -101,8 +101,8 @@ func withDepartures(v Verdict, all []departure) Verdict {
 	return Verdict{Outcome: "unknown", Text: "It is unknown whether the clients came back: " + all[0].text + "."}
 }
 
-// recoveryText describes the recovery of the server and of its clients.
-func (t *Target) recoveryText() string {
+// RecoveryText describes the recovery of the server and of its clients.
+func (t *Target) RecoveryText() string {
 	if t.ClientsGone != "" {
 		return "the clients were not seen again"
 	}

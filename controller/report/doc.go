@@ -29,14 +29,7 @@
 // If the experiment had a canary, its measurements replace these estimates and are compared with the objectives. An
 // objective is met only if the fault ran as specified and had hits.
 //
-// # Charts
-//
-// This package draws its own SVG, so that all text is escaped in the same way and colors follow the
-// light or dark scheme. go-analyze/charts supports neither uneven time steps nor color schemes, and
-// wcharczuk/go-chart does not escape text. Each also needs 6 MB for fonts, which exceeds the
-// controller's memory budget.
-//
 // To add a finding, write a function in rules.go and list it in rules.
 //
-// It may import the group api. Start with type Report.
+// It does not render: package document draws the pages. It may import the group api. Start with type Report.
 package report

@@ -55,7 +55,7 @@ func (r *Report) addFailovers() {
 func (c *Cluster) failoverSentence(canary *Canary) string {
 	text := fmt.Sprintf("Database cluster %s%s%s to %s", c.Title(), failedOver, c.Failover.From, c.Failover.To)
 	if s := c.RecoveryTime.Seconds; s != nil && *s > 0 {
-		text += ", with an outage of " + c.RecoveryTime.value(canary, "at most")
+		text += ", with an outage of " + c.RecoveryTime.Value(canary, "at most")
 	}
 	return clip(text) + "."
 }
@@ -67,6 +67,6 @@ func (t *Target) wasDeposed(r *Report, m *Memory) bool {
 }
 
 func deposed(t *Target, _ *Report) *Finding {
-	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.changed(guard.Rate, guard.Connections),
+	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.Changed(guard.Rate, guard.Connections),
 		"compare the recovery time (RTO) and the data loss (RPO) of its shard with your objectives"}
 }

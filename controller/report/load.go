@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/agent/api/state"
@@ -12,32 +11,11 @@ import (
 
 func loadOf(class state.WaitClass) guard.Figure { return guard.Load + guard.Figure(class) }
 
-func loadFigures() (all []guard.Figure) {
+func LoadFigures() (all []guard.Figure) {
 	for _, class := range state.WaitClasses() {
 		all = append(all, loadOf(class))
 	}
 	return all
-}
-
-// loadChart stacks the wait classes. It has no lines if the agent did not split any time.
-func (t *Target) loadChart(a axis, lasted float64) chart {
-	totals := make([]guard.Step, len(t.Steps))
-	for i, s := range t.Steps {
-		totals[i] = guard.Step{At: s.At, Seconds: s.Seconds, Figures: guard.Figures{guard.Load: 0}}
-		for _, f := range loadFigures() {
-			totals[i].Figures[guard.Load] += s.Figures[f]
-		}
-		a.top = max(a.top, totals[i].Figures[guard.Load])
-	}
-	d := a.chart("Load by wait class", lasted, curve{of: guard.Load, steps: totals})
-	d.Label, d.Lines = strings.Join(t.changed(loadFigures()...), "; "), nil
-	a.top = ceiling(guard.Load, a.top)
-	for i, area := range (Plot{a}).Stack(t.Steps, loadFigures()) {
-		if class := state.WaitClasses()[i]; area != "" {
-			d.Lines = append(d.Lines, line{class.Label(), "area " + string(class), area})
-		}
-	}
-	return d
 }
 
 // loadAdvice contains the advice for each wait class. Unattributed time has no known cause.
@@ -94,6 +72,6 @@ func statementsAbandoned(t *Target, _ *Report) *Finding {
 	if max(t.underFault()[guard.Abandoned], t.After[guard.Abandoned]) <= 1.5*t.Before[guard.Abandoned] {
 		return nil
 	}
-	return &Finding{warning, "Clients gave up on statements", t.changed(guard.Abandoned),
+	return &Finding{warning, "Clients gave up on statements", t.Changed(guard.Abandoned),
 		"set a statement timeout on the server below that of the clients, and check that a retry cannot repeat a write"}
 }

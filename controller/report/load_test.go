@@ -41,12 +41,12 @@ func TestAReportShowsWhereTheTimeWent(t *testing.T) {
 	require.Contains(t, fmt.Sprint(target.Findings), "Clients gave up on statements")
 
 	var page strings.Builder
-	require.NoError(t, r.HTML(&page))
+	require.NoError(t, Pages.Experiment(r, &page))
 	require.Contains(t, page.String(), "<th>active statements: waiting for disk</th><td>0</td><td>1.9</td><td>0</td>")
 	require.Regexp(t, `class="area disk" d="M[\d.]+ 122V8H`, page.String(), "it lies on top of the time on CPU")
 
 	page.Reset()
-	require.NoError(t, sample().HTML(&page))
+	require.NoError(t, Pages.Experiment(sample(), &page))
 	require.NotContains(t, page.String(), "Load by wait class", "an older agent has no split")
 }
 

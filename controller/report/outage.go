@@ -53,7 +53,7 @@ func (t *Target) measureDuring(r *Report, overlapping, later []guard.Step) {
 	// A server that is cut off learns of its lag only afterwards.
 	for _, s := range slices.Concat(overlapping, later) {
 		lagAtEnd := s.Figures[guard.Lag] - max(0, s.End()-r.Lasted)
-		_, seen, _ := extremes(inside, guard.Lag)
+		_, seen, _ := Extremes(inside, guard.Lag)
 		if usual := t.Before[guard.Lag] + 1; seen <= usual && lagAtEnd > usual+s.Seconds {
 			delete(t.During, guard.Lag)
 		}
@@ -117,7 +117,7 @@ func (o *observation) fell(n normal) string {
 	}
 
 	usual := guard.Figures{guard.Rate: baselineRate(o.before, average(o.before)[guard.Rate])}
-	text := fmt.Sprintf("%s on %s fell from %s to %s", figureTitle(guard.Rate), o.pod, guard.Rate.Text(usual), units.Number(lowest))
+	text := fmt.Sprintf("%s on %s fell from %s to %s", FigureTitle(guard.Rate), o.pod, guard.Rate.Text(usual), units.Number(lowest))
 	if !exact {
 		text += " or less"
 	}
@@ -275,14 +275,14 @@ func abandonedLimit(usual float64) float64 { return 1.5*usual + 0.25 }
 // blocked describes statements that were blocked for a whole step of the fault, or returns "".
 func (o *observation) blocked() string {
 	inside := slices.DeleteFunc(slices.Clone(o.during), func(s guard.Step) bool { return !within(&s, o.lasted) })
-	_, usualOldest, baseline := extremes(o.before, guard.OldestRunning)
-	if _, oldest, _ := extremes(inside, guard.OldestRunning); baseline && oldest > usualOldest+stallSeconds {
-		_, oldest, _ = extremes(o.during, guard.OldestRunning)
+	_, usualOldest, baseline := Extremes(o.before, guard.OldestRunning)
+	if _, oldest, _ := Extremes(inside, guard.OldestRunning); baseline && oldest > usualOldest+stallSeconds {
+		_, oldest, _ = Extremes(o.during, guard.OldestRunning)
 		return fmt.Sprintf("a statement on %s was blocked, and ran for at least %.0f s", o.pod, math.Floor(oldest))
 	}
 
-	_, usual, baseline := extremes(o.before, guard.Abandoned)
-	if _, abandoned, _ := extremes(inside, guard.Abandoned); baseline && abandoned > abandonedLimit(usual) {
+	_, usual, baseline := Extremes(o.before, guard.Abandoned)
+	if _, abandoned, _ := Extremes(inside, guard.Abandoned); baseline && abandoned > abandonedLimit(usual) {
 		return fmt.Sprintf("statements on %s were blocked until their clients gave up, %s per second", o.pod, units.Number(abandoned))
 	}
 	return ""

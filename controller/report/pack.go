@@ -26,14 +26,14 @@ const (
 // Pack returns the report as compressed JSON and HTML. whole is the complete report, and fits is a
 // version that is small enough for a ConfigMap. If necessary, Pack repeatedly drops the second half of
 // the targets, which modifies r.
-func (r *Report) Pack() (whole, fits map[string][]byte, err error) {
+func (r *Report) Pack(writePage func(*Report, io.Writer) error) (whole, fits map[string][]byte, err error) {
 	z := gzip.NewWriter(nil) // reused, because it allocates almost a megabyte
 	for {
 		data, err := zip(z, func(w io.Writer) error { return json.NewEncoder(w).Encode(r) })
 		if err != nil {
 			return nil, nil, fmt.Errorf("pack JSON: %w", err)
 		}
-		page, err := zip(z, r.HTML)
+		page, err := zip(z, func(w io.Writer) error { return writePage(r, w) })
 		if err != nil {
 			return nil, nil, fmt.Errorf("pack page: %w", err)
 		}

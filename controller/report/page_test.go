@@ -41,7 +41,7 @@ func outline(t require.TestingT, page string) (elements map[string]bool, texts s
 
 func pageOf(t require.TestingT, r *Report) string {
 	var b strings.Builder
-	require.NoError(t, r.HTML(&b))
+	require.NoError(t, Pages.Experiment(r, &b))
 	return b.String()
 }
 
@@ -97,13 +97,13 @@ func TestTwoRunsAreInOneChart(t *testing.T) {
 	again.Lasted, again.To = 120, again.To+60
 	again.Targets[0].During[guard.P99] *= 2
 	var b strings.Builder
-	require.NoError(t, Beside("monday", "<b>tuesday", once, again).Render(&b))
+	require.NoError(t, Pages.Beside("monday", "<b>tuesday", once, again).Render(&b))
 	_, texts := outline(t, b.String())
 	require.Contains(t, texts, "First run: monday\nSecond run: <b>tuesday\n")
 	require.Contains(t, texts, "Statements per second\nfirst run\nsecond run\n")
 	require.Contains(t, texts, "duration\n60 s\n2 min\n")
 	require.Contains(t, texts, "+2 min", "the chart has room for the longer one")
-	require.Equal(t, 2*(len(charts)-3), strings.Count(b.String(), "<path"), "both runs have a line in each chart but the three of the network")
+	require.Equal(t, 2*6, strings.Count(b.String(), "<path"), "both runs have a line in each of the nine charts but the three of the network")
 }
 
 func TestTextsAreShownAsTheyAre(t *testing.T) {

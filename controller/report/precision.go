@@ -38,9 +38,9 @@ func formatAgainst(d, limit time.Duration) string {
 	return units.PreciseSeconds(rounded(d))
 }
 
-// format rounds a measurement, unless an objective's message quotes its exact value. A stored report has no limits
+// Format rounds a measurement, unless an objective's message quotes its exact value. A stored report has no limits
 // to compare with, so the messages determine the precision of the whole report. c may be nil.
-func (c *Canary) format(d time.Duration) string {
+func (c *Canary) Format(d time.Duration) string {
 	quotes := func(o v1alpha1.ObjectiveStatus) bool { return strings.Contains(o.Message, " "+units.PreciseSeconds(d)) }
 	if c != nil && slices.ContainsFunc(c.Objectives, quotes) {
 		return units.PreciseSeconds(d)

@@ -25,7 +25,7 @@ func TestPrecisionOfDowntime(t *testing.T) {
 			e := failover()
 			e.Status.Canary.Downtime.Total.Duration = measured
 			*e.Spec.Canary.Objectives.MaxDowntime = crdtypes.Duration(c.limit)
-			_, data, err := reportWith(e, slowed(0)).Pack()
+			_, data, err := reportWith(e, slowed(0)).Pack(Pages.Experiment)
 			require.NoError(t, err)
 			r, err := Read(data)
 			require.NoError(t, err)
@@ -36,7 +36,8 @@ func TestPrecisionOfDowntime(t *testing.T) {
 			require.Contains(t, texts, "write downtime of "+c.shown+" "+c.comparison)
 			require.Contains(t, texts, c.shown+" (measured)")
 			var workflow strings.Builder
-			require.NoError(t, DrillExperiment{Verdict: r.Status()}.section("shop", "failover").Render(&workflow))
+			step := DrillStep{Experiments: []DrillExperiment{{Verdict: r.Status()}}}
+			require.NoError(t, Pages.Workflow(&Drill{Steps: []DrillStep{step}}, &workflow))
 			require.Contains(t, workflow.String(), c.shown+" (measured)")
 
 			require.Equal(t, measured, r.Canary.Downtime.Total.Duration, "stored values are not rounded")

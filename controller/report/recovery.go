@@ -250,7 +250,7 @@ func (n normal) deviations(s *guard.Step) []string {
 	rate, timed := answeredRate(s.Figures)
 	other := s.End() > n.changed
 	if timed && rate < n.rate && s.At < n.rateUntil && !other {
-		names = append(names, figureTitle(guard.Rate))
+		names = append(names, FigureTitle(guard.Rate))
 	}
 	for f, most := range n.limits {
 		v, ok := s.Figures.Least(f)
@@ -261,7 +261,7 @@ func (n normal) deviations(s *guard.Step) []string {
 			// comparable.
 		case f == guard.Errors && v <= 1.5*n.failing*rate: // the load grew, but the share of errors did not
 		default:
-			names = append(names, figureTitle(f))
+			names = append(names, FigureTitle(f))
 		}
 	}
 	slices.Sort(names)

@@ -115,7 +115,7 @@ func TestGolden(t *testing.T) {
 
 func TestReportRoundTrip(t *testing.T) {
 	r := sample()
-	_, data, err := r.Pack()
+	_, data, err := r.Pack(Pages.Experiment)
 	require.NoError(t, err)
 	back, err := Read(data)
 	require.NoError(t, err)
@@ -148,7 +148,7 @@ func TestOversizedReportIsMarkedTruncated(t *testing.T) {
 	require.NotEmpty(t, r.Targets[maxCurves-1].Steps)
 	require.Empty(t, r.Targets[maxCurves].Steps)
 	require.NotEmpty(t, r.Targets[maxCurves].During)
-	whole, data, err := r.Pack()
+	whole, data, err := r.Pack(Pages.Experiment)
 	require.NoError(t, err)
 	all, err := Read(whole)
 	require.NoError(t, err)
@@ -173,7 +173,7 @@ func TestOversizedTargetLosesItsCharts(t *testing.T) {
 		}
 		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: guard.Step{Seconds: 1, Codes: codes}})
 	}
-	_, data, err := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m }).Pack()
+	_, data, err := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m }).Pack(Pages.Experiment)
 	require.NoError(t, err)
 	back, err := Read(data)
 	require.NoError(t, err)
@@ -202,7 +202,7 @@ func TestInvalidReportIsRejected(t *testing.T) {
 	require.ErrorContains(t, err, "parts", "a megabyte would be a hundred in memory")
 	r := sample()
 	r.Version = version + 1
-	_, data, err := r.Pack()
+	_, data, err := r.Pack(Pages.Experiment)
 	require.NoError(t, err)
 	_, err = Read(data)
 	require.ErrorContains(t, err, "upgrade it")

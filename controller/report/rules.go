@@ -62,7 +62,7 @@ func notRecovered(t *Target, _ *Report) *Finding {
 	if t.Recovery.State != NotYet {
 		return nil
 	}
-	evidence := t.changed(guard.Rate, guard.P99, guard.Errors, guard.Lag)
+	evidence := t.Changed(guard.Rate, guard.P99, guard.Errors, guard.Lag)
 	if t.gone() {
 		evidence = append(evidence, "the agent found no server process in the last "+units.Seconds(t.Steps[len(t.Steps)-1].Seconds))
 	}
@@ -124,7 +124,7 @@ func statementsStalled(t *Target, r *Report) *Finding {
 	if before < 1 || still == 0 {
 		return nil
 	}
-	return &Finding{warning, "Clients waited or switched to another instance", append(t.changed(guard.Rate, guard.Connections), "almost no statements were answered for at least "+units.Seconds(still)),
+	return &Finding{warning, "Clients waited or switched to another instance", append(t.Changed(guard.Rate, guard.Connections), "almost no statements were answered for at least "+units.Seconds(still)),
 		"set connect and statement timeouts in the clients, so that they fail over to another instance. These timeouts determine how long users wait"}
 }
 
@@ -133,7 +133,7 @@ func failing(t *Target, _ *Report) *Finding {
 	if during, _ := t.underFault().LeastErrors(); during <= 1.5*before+0.1 {
 		return nil
 	}
-	evidence := t.changed(guard.Errors)
+	evidence := t.Changed(guard.Errors)
 	if codes := t.codes(); codes != "" {
 		evidence = append(evidence, "error codes since the fault started: "+codes)
 	}
@@ -146,7 +146,7 @@ func slower(t *Target, r *Report) *Finding {
 	if before := t.Before[guard.P99]; before <= 0 || during[guard.P99] < 1.5*before+0.001 {
 		return nil
 	}
-	f := &Finding{warning, "Statement latency increased", t.changed(guard.P50, guard.P99), "check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase"}
+	f := &Finding{warning, "Statement latency increased", t.Changed(guard.P50, guard.P99), "check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase"}
 	injected := parseFault(r.Plan.Fault)
 	if injected.suspends() {
 		f.Title += ": the fault suspended the server"
@@ -186,12 +186,12 @@ var waits = map[guard.Figure][2]string{
 }
 
 func lagIncreased(t *Target, _ *Report) *Finding {
-	_, worst, _ := extremes(t.since(0), guard.Lag)
-	_, usual, _ := extremes(slices.DeleteFunc(slices.Clone(t.Steps), func(s guard.Step) bool { return s.End() > 0 }), guard.Lag)
+	_, worst, _ := Extremes(t.since(0), guard.Lag)
+	_, usual, _ := Extremes(slices.DeleteFunc(slices.Clone(t.Steps), func(s guard.Step) bool { return s.End() > 0 }), guard.Lag)
 	if max(t.underFault()[guard.Lag], t.After[guard.Lag]) <= t.Before[guard.Lag]+1 && worst <= usual+stallSeconds {
 		return nil
 	}
-	return &Finding{warning, "Replication lag increased", append(t.changed(guard.Lag), "the highest lag was "+units.Seconds(worst)),
+	return &Finding{warning, "Replication lag increased", append(t.Changed(guard.Lag), "the highest lag was "+units.Seconds(worst)),
 		"check that clients do not read from stale replicas, and that the data loss of a failover at this lag is acceptable"}
 }
 
@@ -200,7 +200,7 @@ func connectionsIncreased(t *Target, _ *Report) *Finding {
 	if before < 1 || most < 2*before || most < before+10 {
 		return nil
 	}
-	return &Finding{notice, "Clients opened more connections", t.changed(guard.Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
+	return &Finding{notice, "Clients opened more connections", t.Changed(guard.Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
 }
 
 func slowRecovery(t *Target, r *Report) *Finding {
@@ -259,7 +259,7 @@ func clientsUnaffected(t *Target, _ *Report) *Finding {
 	if t.Hits == 0 || t.underFault()[guard.Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected || t.ErrorsUnknown != "" {
 		return nil
 	}
-	return &Finding{notice, "Clients of this instance were not affected", t.changed(guard.Rate, guard.P99, guard.Errors, guard.RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
+	return &Finding{notice, "Clients of this instance were not affected", t.Changed(guard.Rate, guard.P99, guard.Errors, guard.RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
 }
 
 // rateDecreased detects a lower statement rate after the fault. This is only a notice, because clients determine
@@ -269,7 +269,7 @@ func rateDecreased(t *Target, r *Report) *Finding {
 	if !known || share >= 0.5 || t.Recovery.State == NotYet || t.Recovery.State == Unknown {
 		return nil
 	}
-	return &Finding{notice, "The statement rate after the fault was " + units.Number(100*share) + " % of the baseline", t.changed(guard.Rate, guard.Connections),
+	return &Finding{notice, "The statement rate after the fault was " + units.Number(100*share) + " % of the baseline", t.Changed(guard.Rate, guard.Connections),
 		"unless the workload decreased, check whether the clients reconnected, and to which instance"}
 }
 
@@ -280,15 +280,15 @@ func (t *Target) share(r *Report) (share float64, known bool) {
 	return after / max(before, 1), known && before >= 1
 }
 
-// changed formats the value of each metric before, during and after the fault.
-func (t *Target) changed(figures ...guard.Figure) []string {
+// Changed formats the value of each metric before, during and after the fault.
+func (t *Target) Changed(figures ...guard.Figure) []string {
 	var out []string
 	for _, f := range figures {
 		if _, known := t.During.Least(f); known {
-			out = append(out, fmt.Sprintf("%s: %s before, %s during, %s after", figureTitle(f), f.Text(t.Before), f.Text(t.During), f.Text(t.After)))
+			out = append(out, fmt.Sprintf("%s: %s before, %s during, %s after", FigureTitle(f), f.Text(t.Before), f.Text(t.During), f.Text(t.After)))
 		} else if _, known := t.around.Least(f); known {
 			out = append(out, fmt.Sprintf("%s: %s before, %s in the intervals that include the fault, %s after",
-				figureTitle(f), f.Text(t.Before), f.Text(t.around), f.Text(t.After)))
+				FigureTitle(f), f.Text(t.Before), f.Text(t.around), f.Text(t.After)))
 		}
 	}
 	return out

@@ -343,7 +343,7 @@ func TestAFaultThatNeverBeganHasAReport(t *testing.T) {
 	r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { panic("nobody is asked") })
 	require.Equal(t, "failed", r.Verdict.Outcome)
 	require.Contains(t, r.Verdict.Text, "orders-1")
-	require.NoError(t, r.HTML(&strings.Builder{}))
+	require.NoError(t, Pages.Experiment(r, &strings.Builder{}))
 	require.Equal(t, []string{"started", "never"}, Table(r)[1])
 }
 

@@ -18,7 +18,7 @@ var inStatus = map[string]v1alpha1.ExperimentOutcome{
 func (r *Report) Status() *v1alpha1.ExperimentVerdict {
 	v := &v1alpha1.ExperimentVerdict{
 		Outcome: inStatus[r.Verdict.Outcome], Message: clip(r.Verdict.Text),
-		Server: r.Verdict.Server.inStatus(), Clients: r.Verdict.Clients.inStatus(),
+		Server: r.Verdict.Server.InStatus(), Clients: r.Verdict.Clients.InStatus(),
 		Failover:       r.Verdict.Failover,
 		RecoveryTime:   r.worstOf(recoveryTime).duration(),
 		DataLossWindow: r.worstOf(dataLoss).duration(),
@@ -30,7 +30,7 @@ func (r *Report) Status() *v1alpha1.ExperimentVerdict {
 	return v
 }
 
-func (i Impact) inStatus() v1alpha1.Impact {
+func (i Impact) InStatus() v1alpha1.Impact {
 	switch i {
 	case Affected:
 		return v1alpha1.ImpactAffected

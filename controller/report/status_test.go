@@ -21,8 +21,14 @@ func TestAStatusHasTheWorstOfAllClusters(t *testing.T) {
 	require.Nil(t, (&Report{}).Status().RecoveryTime)
 }
 
-func TestEveryOutcomeHasANameInTheStatus(t *testing.T) {
-	for outcome := range outcomes {
-		require.NotEmpty(t, inStatus[outcome], outcome)
+func TestEveryOutcomeHasANameInTheStatusAndOnThePage(t *testing.T) {
+	require.Len(t, inStatus, 5)
+
+	for outcome, name := range inStatus {
+		require.NotEmpty(t, name, outcome)
+
+		r := sample()
+		r.Verdict.Outcome = outcome
+		require.Regexp(t, "<title>"+r.Name+": [A-Z]", pageOf(t, r), outcome)
 	}
 }

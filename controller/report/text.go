@@ -8,8 +8,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
-// figureTitle returns the display name of a metric.
-func figureTitle(f guard.Figure) string {
+// FigureTitle returns the display name of a metric.
+func FigureTitle(f guard.Figure) string {
 	switch f {
 	case guard.Rate:
 		return "statements per second"

@@ -53,7 +53,7 @@ func TestADrillSaysWhatBecameOfEachStep(t *testing.T) {
 		names = append(names, s.Name+" "+s.State)
 	}
 	require.Equal(t, []string{"look Done", "slow-replicas Failed", "both ", "rest ", "well "}, names)
-	data, err := d.Pack()
+	data, err := d.Pack(Pages.Workflow)
 	require.NoError(t, err)
 	back, err := ReadDrill(data)
 	require.NoError(t, err)
@@ -69,7 +69,7 @@ func TestADrillSaysWhatBecameOfEachStep(t *testing.T) {
 		require.Contains(t, texts, says)
 	}
 	d.Version = version + 1
-	data, err = d.Pack()
+	data, err = d.Pack(Pages.Workflow)
 	require.NoError(t, err)
 	_, err = ReadDrill(data)
 	require.ErrorContains(t, err, "upgrade it")
@@ -78,7 +78,7 @@ func TestADrillSaysWhatBecameOfEachStep(t *testing.T) {
 func TestNoTextBreaksOutOfTheReportOfADrill(t *testing.T) {
 	draw := func(text string) map[string]bool {
 		var b strings.Builder
-		require.NoError(t, payday(text).HTML(&b))
+		require.NoError(t, Pages.Workflow(payday(text), &b))
 		elements, _ := outline(t, b.String())
 		return elements
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/mooring-dev/mooring/cmd/test/testbed"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // The checks of racks and cities follow the labels of the nodes, and the copies when they move.
@@ -30,39 +30,39 @@ func TestAuditOfRacksAndCities(t *testing.T) {
 		}
 
 		declare("grade: Normal")
-		awaitChecks(b, "ledger", report.CheckNotApplicable, "racks", "cities")
+		awaitChecks(b, "ledger", query.CheckNotApplicable, "racks", "cities")
 		declare("grade: Core")
-		awaitChecks(b, "ledger", report.CheckUnknown, "racks", "cities")
+		awaitChecks(b, "ledger", query.CheckUnknown, "racks", "cities")
 
 		place(testbed.NodeName, "berlin", "r1")
 		place(testbed.Node2, "berlin", "r1")
 		place(testbed.Node3, "berlin", "r1")
-		failed := awaitChecks(b, "ledger", report.CheckFailed, "racks", "cities")
+		failed := awaitChecks(b, "ledger", query.CheckFailed, "racks", "cities")
 		assert.Contains(t, fmt.Sprint(failed.Checks), "ledger-2 in the same rack, r1")
 		assert.Contains(t, fmt.Sprint(failed.Checks), "has no copy outside berlin")
 
 		// A label that only one node has is no evidence for two racks.
 		b.Kubectl("label", "node", testbed.NodeName, "topology.kubernetes.io/zone=a")
-		awaitChecks(b, "ledger", report.CheckUnknown, "racks")
+		awaitChecks(b, "ledger", query.CheckUnknown, "racks")
 		b.Kubectl("label", "node", testbed.NodeName, "topology.kubernetes.io/zone-")
 
 		place(testbed.Node3, "munich", "r2")
-		awaitChecks(b, "ledger", report.CheckPassed, "cities")
-		awaitChecks(b, "ledger", report.CheckFailed, "racks")
+		awaitChecks(b, "ledger", query.CheckPassed, "cities")
+		awaitChecks(b, "ledger", query.CheckFailed, "racks")
 
 		place(testbed.Node2, "berlin", "r2")
-		awaitChecks(b, "ledger", report.CheckPassed, "racks", "cities")
+		awaitChecks(b, "ledger", query.CheckPassed, "racks", "cities")
 
 		remote.MoveTo(testbed.Node2)
-		awaitChecks(b, "ledger", report.CheckFailed, "cities")
+		awaitChecks(b, "ledger", query.CheckFailed, "cities")
 		declare("grade: Important")
-		awaitChecks(b, "ledger", report.CheckPassed, "racks", "cities")
+		awaitChecks(b, "ledger", query.CheckPassed, "racks", "cities")
 
 		b.Kubectl("label", "nodes", "--all", "example.com/rack=a")
 		b.Kubectl("label", "node", testbed.NodeName, "example.com/city=north")
 		b.Kubectl("label", "node", testbed.Node2, "example.com/city=south")
 		declare("grade: Core, inspection: {rackLabel: example.com/rack, cityLabel: example.com/city}")
-		awaitChecks(b, "ledger", report.CheckFailed, "racks")
-		awaitChecks(b, "ledger", report.CheckPassed, "cities")
+		awaitChecks(b, "ledger", query.CheckFailed, "racks")
+		awaitChecks(b, "ledger", query.CheckPassed, "cities")
 	})
 }

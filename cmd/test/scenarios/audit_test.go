@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/cmd/test/testbed"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // backupCRD has the names of CloudNativePG's resource, and accepts any content.
@@ -33,22 +33,22 @@ func TestAudit(t *testing.T) {
 	})
 }
 
-func auditOf(t require.TestingT, user testbed.User, args ...string) *report.Audit {
+func auditOf(t require.TestingT, user testbed.User, args ...string) *query.Audit {
 	out, err := user.Try(append([]string{"mooring", "inspect", "--audit", "-o", "json"}, args...)...)
 	require.NoError(t, err)
-	var result report.Inspection
+	var result query.Inspection
 	require.NoError(t, json.NewDecoder(strings.NewReader(out[max(0, strings.Index(out, "{")):])).Decode(&result))
 	require.Len(t, result.Clusters, 1)
 	return result.Clusters[0].Audit
 }
 
 // awaitChecks inspects until some checks have a result.
-func awaitChecks(b *testbed.Bed, policy string, want report.CheckResult, names ...string) (a *report.Audit) {
+func awaitChecks(b *testbed.Bed, policy string, want query.CheckResult, names ...string) (a *query.Audit) {
 	b.T.Helper()
 	b.Eventually(fmt.Sprint(names, " are ", want), func(c *assert.CollectT) {
 		a = auditOf(c, b.Admin(), "--policy", policy)
 		for _, name := range names {
-			i := slices.IndexFunc(a.Checks, func(x report.AuditCheck) bool { return x.Name == name })
+			i := slices.IndexFunc(a.Checks, func(x query.AuditCheck) bool { return x.Name == name })
 			require.GreaterOrEqual(c, i, 0, "%+v", a.Checks)
 			assert.Equal(c, want, a.Checks[i].Result, "%+v", a.Checks[i])
 		}
@@ -74,7 +74,7 @@ ALTER TABLE orders ADD PRIMARY KEY (id); CREATE INDEX on_replica ON orders (tota
 			"plans: true, inspect: true}, inspection: {unusedAfter: 5s, maxScanRows: 10000, "+inspection+"}")
 	}
 	declare("")
-	awaitChecks(b, "orders", report.CheckPassed, "large-transactions", "wide-joins", "member-versions", "primary-keys")
+	awaitChecks(b, "orders", query.CheckPassed, "large-transactions", "wide-joins", "member-versions", "primary-keys")
 
 	replica.Pgbench("SELECT id FROM orders WHERE total = -1;", "-R 5")
 	reports := b.Background("while psql -h " + replica.IP() + " -U reports_app postgres -c 'SELECT 1'; do sleep 1; done")
@@ -85,7 +85,7 @@ ALTER TABLE orders ADD PRIMARY KEY (id); CREATE INDEX on_replica ON orders (tota
 SELECT 1 FROM orders a, orders b JOIN orders c USING (id) JOIN orders d USING (id) WHERE a.id = b.id AND a.id = 1;`)
 	replica.Query("ALTER SYSTEM SET random_page_cost = 2")
 	replica.Query("SELECT pg_reload_conf()")
-	a := awaitChecks(b, "orders", report.CheckFailed, "no-password", "superuser-logins", "member-settings", "backup",
+	a := awaitChecks(b, "orders", query.CheckFailed, "no-password", "superuser-logins", "member-settings", "backup",
 		"unused-accounts", "unused-indexes", "large-transactions", "wide-joins", "full-scans")
 	for _, check := range a.Checks {
 		if want := map[string]string{"unused-accounts": "payroll_app", "unused-indexes": "postgres.public.orders.nowhere"}[check.Name]; want != "" {
@@ -115,9 +115,9 @@ SELECT 1 FROM orders a, orders b JOIN orders c USING (id) JOIN orders d USING (i
 	b.Apply(fmt.Sprintf(`{apiVersion: postgresql.cnpg.io/v1, kind: Backup, metadata: {name: nightly}, spec: {cluster: {name: orders}},
 		status: {phase: completed, stoppedAt: %q}}`, time.Now().UTC().Format(time.RFC3339)))
 	declare("lookback: 3s, exemptions: [{check: no-password, reason: a test bed}]")
-	awaitChecks(b, "orders", report.CheckPassed, "member-settings", "backup", "unused-accounts", "unused-indexes",
+	awaitChecks(b, "orders", query.CheckPassed, "member-settings", "backup", "unused-accounts", "unused-indexes",
 		"large-transactions", "wide-joins", "full-scans")
-	awaitChecks(b, "orders", report.CheckExempt, "no-password")
+	awaitChecks(b, "orders", query.CheckExempt, "no-password")
 	b.Eventually("the diagnosis has the changed setting", func(c *assert.CollectT) {
 		assert.Contains(c, b.Kubectl("mooring", "diagnose", replica.Name, "-o", "json"), "random_page_cost changed from 4 to 2")
 	})
@@ -127,9 +127,9 @@ func auditOfMariaDBWorkload(b *testbed.Bed) {
 	db := b.MariaDB("loans-0", testbed.Spec{})
 	db.Query("CREATE DATABASE shop; CREATE TABLE shop.t (id int PRIMARY KEY, n int); INSERT INTO shop.t SELECT seq, 0 FROM shop.seq_1_to_500")
 	b.Policy("loans", "engine: mariadb, probe: {secretRef: {name: probe-root}}")
-	awaitChecks(b, "loans", report.CheckUnknown, "server-checks")
+	awaitChecks(b, "loans", query.CheckUnknown, "server-checks")
 	b.Policy("loans", "engine: mariadb, probe: {secretRef: {name: probe-root}, inspect: true}, inspection: {maxTransactionRows: 100}")
-	awaitChecks(b, "loans", report.CheckPassed, "large-transactions", "wide-joins")
+	awaitChecks(b, "loans", query.CheckPassed, "large-transactions", "wide-joins")
 	db.Query("UPDATE shop.t SET n = 1; SELECT count(*) FROM shop.t a JOIN shop.t b USING (id) JOIN shop.t c USING (id) JOIN shop.t d USING (id)")
-	awaitChecks(b, "loans", report.CheckFailed, "large-transactions", "wide-joins")
+	awaitChecks(b, "loans", query.CheckFailed, "large-transactions", "wide-joins")
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/cmd/test/testbed"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 const withAllWork = "probe: {secretRef: {name: probe-mooring}, plans: true, inspect: true}"
@@ -139,7 +139,7 @@ func manyTablesAreAudited(b *testbed.Bed) {
 		"INSERT INTO t500 SELECT generate_series(1, 5000); CREATE DATABASE empty")
 	db.Session("migration", "BEGIN; ALTER TABLE t500 ADD note text;")
 	b.Policy("tenants", "engine: postgresql, "+withAllWork)
-	audit := awaitChecks(b, "tenants", report.CheckFailed, "primary-keys")
+	audit := awaitChecks(b, "tenants", query.CheckFailed, "primary-keys")
 	assert.Contains(b.T, fmt.Sprint(audit.Checks), "checked 2000 tables")
 }
 
@@ -164,7 +164,7 @@ func unopenedTablesStayClosed(b *testbed.Bed) {
 
 	before := anonymousMiB(b, db)
 	b.Policy("ledgers", "engine: mariadb, "+withAllWork)
-	audit := awaitChecks(b, "ledgers", report.CheckFailed, "primary-keys")
+	audit := awaitChecks(b, "ledgers", query.CheckFailed, "primary-keys")
 	assert.Contains(b.T, fmt.Sprint(audit.Checks), "share of the server's memory")
 	assert.LessOrEqual(b.T, anonymousMiB(b, db)-before, int64(limitMiB/20))
 }

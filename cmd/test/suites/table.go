@@ -25,7 +25,7 @@ func table() []suite {
 
 // hostSuites need no virtual machine, or one for a few tests.
 func hostSuites() []suite {
-	pages := tests("controller/web/page", "controller/report", "controller/web/server").and(code("cmd/test/kit/browser", "controller/api/query"))
+	pages := tests("controller/answers/web", "controller/report").and(code("cmd/test/kit/browser", "controller/api/query"))
 	extender := code("controller/resources/nodepool", "controller/resources/fit", "controller/cluster/inventory").
 		and(tests("cmd/test/bench/scale", "cmd/test/bench/fit"))
 	runtime := code("agent/system/cri", "agent/resources/writer", "agent/resources/placement").and(tests("cmd/test/e2e/cluster"))
@@ -34,7 +34,7 @@ func hostSuites() []suite {
 	gateways := statements.and(driverTests, code("agent/database/activeprobe", "agent/node/discovery"))
 	panels := code("exporter", "deploy/monitoring", "cmd/internal/metricsauth", "cmd/test/monitoring")
 	distributed := drills.and(scenarioFiles("*_test.go"),
-		code("agent/database/activeprobe", "agent/diagnosis", "agent/api/state", "agent/database/tikv", "controller/queries/diagnosis"))
+		code("agent/database/activeprobe", "agent/diagnosis", "agent/api/state", "agent/database/tikv", "controller/answers/diagnosis"))
 	parsers := tests("agent/sql/sqltext", "agent/sql/sqlmatch", "agent/sql/sqlshape", "agent/statements/session", "agent/statements/record",
 		"agent/database/activeprobe", "agent/system/cgroup", "agent/node/discovery", "agent/system/proc", "agent/node/journal", "bpf/probe", "cmd/mooringctl/importer")
 

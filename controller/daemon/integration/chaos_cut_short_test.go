@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -74,7 +75,7 @@ func TestAFaultThatEndsEarlyIsCutShort(t *testing.T) {
 			known := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionUnknown}[strings.HasPrefix(c.message, early)]
 			requireCondition(t, st.Conditions, v1alpha1.CutShort, known, c.reason, c.message)
 			var page strings.Builder
-			require.NoError(t, r.HTML(&page))
+			require.NoError(t, document.WriteExperiment(r, &page))
 			require.Contains(t, page.String(), "<dt>Cut short</dt>")
 			if c.phase == recovered {
 				require.Equal(t, name != "container", st.Verdict.Outcome == v1alpha1.OutcomeUnknown, st.Verdict.Outcome)

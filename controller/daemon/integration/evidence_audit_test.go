@@ -21,8 +21,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/controller/answers/inspect"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/queries/inspect"
 )
 
 const fortyDays = 40 * 24 * time.Hour

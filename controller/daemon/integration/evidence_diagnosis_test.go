@@ -16,11 +16,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/answers/web/server"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
-	"github.com/mooring-dev/mooring/controller/queries/diagnosis"
-	"github.com/mooring-dev/mooring/controller/web/page"
-	"github.com/mooring-dev/mooring/controller/web/server"
 )
 
 const slowDigest = "0123456789abcdef"

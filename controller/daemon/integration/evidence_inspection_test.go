@@ -17,9 +17,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // podProblems has a way to fail each check of the pods, on the replica with the number i.
@@ -137,18 +137,18 @@ func (u *user) inspectionInputs(member int) map[string]func() {
 }
 
 // inspect returns an empty result if the command prints none.
-func (u *user) inspect(flags ...string) *report.Inspection {
+func (u *user) inspect(flags ...string) *query.Inspection {
 	output, _ := u.run(append([]string{"inspect", "-o", "json"}, flags...)...)
 
-	result := &report.Inspection{}
+	result := &query.Inspection{}
 	_ = json.NewDecoder(strings.NewReader(output)).Decode(result)
 	return result
 }
 
 func (u *user) passes(check string, flags ...string) func() bool {
 	return func() bool {
-		return slices.ContainsFunc(u.inspect(flags...).Clusters, func(x report.InspectedCluster) bool {
-			return slices.Contains(strings.Split(x.AllChecksWith(report.CheckPassed), ", "), check)
+		return slices.ContainsFunc(u.inspect(flags...).Clusters, func(x query.InspectedCluster) bool {
+			return slices.Contains(strings.Split(x.AllChecksWith(query.CheckPassed), ", "), check)
 		})
 	}
 }

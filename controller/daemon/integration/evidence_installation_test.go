@@ -16,9 +16,9 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/system"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
-	"github.com/mooring-dev/mooring/controller/queries/diagnosis"
 )
 
 func installationEvidence() []evidenceCase {

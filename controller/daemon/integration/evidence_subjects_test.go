@@ -59,7 +59,7 @@ func allSubjects(t *testing.T) (subjects []string) {
 	find(commands, `(?m)^### kubectl mooring (.+)$`, "")
 	find(commands, `(?m)^### (mooringctl .+)$`, "")
 
-	find(read("controller/web/page/routes.go"), `\{pattern: "(.+?)"`, "page ")
+	find(read("controller/answers/web/page/routes.go"), `\{pattern: "(.+?)"`, "page ")
 
 	checks, _, _ := strings.Cut(read("docs/reference/checks.md"), "## What each grade requires")
 	find(checks, "(?m)^\\| (?:40 \\| )?`([a-z`, -]+)`(?: \\||\\.)", "check ")

@@ -34,6 +34,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -41,6 +42,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 	"github.com/mooring-dev/mooring/controller/drills/experiment"
+	"github.com/mooring-dev/mooring/controller/drills/reporting"
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
 )
 
@@ -143,7 +145,8 @@ func newWorld(t *testing.T) *world {
 func (w *world) fresh(change ...func(*wiring.Dependencies)) {
 	w.registry = prometheus.NewRegistry()
 	d := wiring.Dependencies{
-		Kube: &kube.Client{Client: w.kube, Live: w.kube, Events: w.events}, Agents: w.agents,
+		Pages: reporting.Pages{Experiment: document.WriteExperiment, Workflow: document.WriteWorkflow},
+		Kube:  &kube.Client{Client: w.kube, Live: w.kube, Events: w.events}, Agents: w.agents,
 		Registry: w.registry, Log: slog.New(slog.DiscardHandler), Identity: "mooring-controller-1",
 		Now:       func() time.Time { return w.clock },
 		Endpoints: func(all []fleet.Endpoint) { w.ends = all },

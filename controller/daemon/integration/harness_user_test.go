@@ -17,9 +17,9 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 // user runs the plugin's commands and opens the pages. The world's controller answers the queries.

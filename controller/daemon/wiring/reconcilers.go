@@ -12,6 +12,10 @@ import (
 
 	"github.com/mooring-dev/mooring/controller/admission/celrules"
 	"github.com/mooring-dev/mooring/controller/admission/webhook"
+	"github.com/mooring-dev/mooring/controller/answers/capacity"
+	"github.com/mooring-dev/mooring/controller/answers/inspect"
+	"github.com/mooring-dev/mooring/controller/answers/responder"
+	"github.com/mooring-dev/mooring/controller/answers/whatif"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -24,15 +28,11 @@ import (
 	"github.com/mooring-dev/mooring/controller/drills/schedule"
 	"github.com/mooring-dev/mooring/controller/drills/workflow"
 	"github.com/mooring-dev/mooring/controller/policy"
-	"github.com/mooring-dev/mooring/controller/queries/inspect"
-	"github.com/mooring-dev/mooring/controller/queries/responder"
 	"github.com/mooring-dev/mooring/controller/resources/autoscale"
-	"github.com/mooring-dev/mooring/controller/resources/capacity"
 	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
 	"github.com/mooring-dev/mooring/controller/resources/resize"
 	"github.com/mooring-dev/mooring/controller/resources/topology"
-	"github.com/mooring-dev/mooring/controller/resources/whatif"
 	"github.com/mooring-dev/mooring/controller/safety/disruption"
 	"github.com/mooring-dev/mooring/controller/safety/killswitch"
 	"github.com/mooring-dev/mooring/controller/safety/requester"
@@ -55,6 +55,7 @@ type Dependencies struct {
 	Identity string
 	// KeyFile is the private key that all controllers share.
 	KeyFile  string
+	Pages    reporting.Pages
 	Registry prometheus.Registerer
 	Log      *slog.Logger
 	Now      func() time.Time
@@ -123,7 +124,7 @@ func New(d Dependencies) *Reconcilers {
 	r.trail = requester.NewTrail(requesters, d.Log)
 	gate := disruption.NewGate(d.Kube, d.Agents, r.Inventory, r.Term, requesters, d.Now)
 	gate.RequireVerified = d.RequireVerified
-	reporter := reporting.New(d.Kube, d.Agents, r.Inventory, d.Archive, d.Registry, d.Log, d.Now)
+	reporter := reporting.New(d.Kube, d.Agents, r.Inventory, d.Pages, d.Archive, d.Registry, d.Log, d.Now)
 
 	experimentPlanner := experiment.NewPlanner(d.Kube, d.Agents, r.Inventory, gate, d.Prometheus, d.Now)
 	r.Queries[v1alpha1.QueryTemplates] = experimentPlanner.CheckTemplates

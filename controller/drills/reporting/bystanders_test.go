@@ -67,7 +67,7 @@ func TestOnlyTheMembersOfAHungAgentLackMeasurements(t *testing.T) {
 				}
 				c := fixture.Client(objects...)
 				inv := inventory.New(c, agents, inventory.AgentLocation{})
-				r := New(c, agents, inv, nil, prometheus.NewRegistry(), slog.New(slog.DiscardHandler), time.Now)
+				r := New(c, agents, inv, Pages{}, nil, prometheus.NewRegistry(), slog.New(slog.DiscardHandler), time.Now)
 				e := fixture.Experiment(time.Now())
 				e.Status.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "deleted", Cluster: "orders"}}
 

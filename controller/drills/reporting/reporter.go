@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"slices"
@@ -50,11 +51,18 @@ type Agents interface {
 	Status(node string) (fleet.Status, error)
 }
 
+// Pages renders the HTML that is stored with each report.
+type Pages struct {
+	Experiment func(*report.Report, io.Writer) error
+	Workflow   func(*report.Drill, io.Writer) error
+}
+
 // Reporter creates and stores reports. It is safe for concurrent use.
 type Reporter struct {
 	kube      *kube.Client
 	agents    Agents
 	inventory *inventory.Inventory
+	pages     Pages
 	unwritten prometheus.Counter
 	log       *slog.Logger
 	now       func() time.Time
@@ -68,7 +76,7 @@ type Reporter struct {
 
 // New returns a Reporter. Without an archive, it stores reports only in ConfigMaps.
 func New(
-	c *kube.Client, agents Agents, inv *inventory.Inventory, to *archive.Archive,
+	c *kube.Client, agents Agents, inv *inventory.Inventory, pages Pages, to *archive.Archive,
 	reg prometheus.Registerer, log *slog.Logger, now func() time.Time,
 ) *Reporter {
 	unwritten := promauto.With(reg).NewCounter(prometheus.CounterOpts{
@@ -76,7 +84,7 @@ func New(
 		Help: "Failed attempts to write a report to the --reports location.",
 	})
 	return &Reporter{
-		kube: c, agents: agents, inventory: inv, unwritten: unwritten, log: log, now: now,
+		kube: c, agents: agents, inventory: inv, pages: pages, unwritten: unwritten, log: log, now: now,
 		files: reportFiles{archive: to}, slowSince: map[types.UID]time.Time{},
 	}
 }
@@ -198,7 +206,7 @@ func (r *Reporter) ReportWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow
 		return time.Second, nil
 	}
 	defer r.mu.Unlock()
-	data, err := report.NewDrill(w, r.now(), func(name string) *v1alpha1.ChaosExperiment { return own[name] }).Pack()
+	data, err := report.NewDrill(w, r.now(), func(name string) *v1alpha1.ChaosExperiment { return own[name] }).Pack(r.pages.Workflow)
 	if err != nil {
 		return 0, fmt.Errorf("create report: %w", err)
 	}
@@ -253,7 +261,7 @@ func (r *Reporter) packed(ctx context.Context, e *v1alpha1.ChaosExperiment) (*pa
 	if slow && r.awaitsSlowAgent(e) {
 		return nil, errSlowAgent
 	}
-	whole, fits, err := made.Pack()
+	whole, fits, err := made.Pack(r.pages.Experiment)
 	if err != nil {
 		return nil, fmt.Errorf("create report: %w", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
@@ -51,9 +52,9 @@ func TestFilesHoldWhatAConfigMapHasNoRoomFor(t *testing.T) {
 	e.Status.Phase, e.Status.EndedAt = v1alpha1.ExperimentRecovered, kube.MicroTime(now.Add(-10*time.Minute))
 	e.Status.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "pg-1", UID: "pod", FaultUID: lifecycle.FaultUID(e.UID, "pod")}}
 	c := fixture.Client(e)
-	r := New(c, nil, nil, to, prometheus.NewRegistry(), slog.New(slog.DiscardHandler), func() time.Time { return now })
+	r := New(c, nil, nil, Pages{}, to, prometheus.NewRegistry(), slog.New(slog.DiscardHandler), func() time.Time { return now })
 	pack := func(targets int) map[string][]byte {
-		data, _, err := (&report.Report{Name: "lag", Targets: make([]report.Target, targets)}).Pack()
+		data, _, err := (&report.Report{Name: "lag", Targets: make([]report.Target, targets)}).Pack(document.WriteExperiment)
 		require.NoError(t, err)
 		return data
 	}

@@ -24,6 +24,8 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/resources"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -102,7 +104,7 @@ func TestCompatJSONOutput(t *testing.T) {
 		contract.TypeShape[status.Health](t, "doctor, all fields:"),
 		contract.TypeShape[explain.Explanation](t, "explain, all fields:"),
 		contract.TypeShape[status.FleetHealth](t, "doctor without a node, all fields:"),
-		contract.TypeShape[report.Inspection](t, "inspect, all fields:"),
+		contract.TypeShape[query.Inspection](t, "inspect, all fields:"),
 		contract.TypeShape[get.InstanceList](t, "instances, all fields:"),
 		contract.TypeShape[status.Overview](t, "status, all fields:"),
 	)
@@ -141,9 +143,9 @@ func TestCompatJSONOutput(t *testing.T) {
 // compatCluster has objects in such states that no command has to wait for a controller.
 func compatCluster(t *testing.T) *plugintest.Cluster {
 	named := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "shop", Name: name} }
-	_, experimentReport, err := (&report.Report{Version: 1}).Pack()
+	_, experimentReport, err := (&report.Report{Version: 1}).Pack(document.WriteExperiment)
 	require.NoError(t, err)
-	workflowReport, err := (&report.Drill{Version: 1}).Pack()
+	workflowReport, err := (&report.Drill{Version: 1}).Pack(document.WriteWorkflow)
 	require.NoError(t, err)
 	answer := interceptor.Funcs{Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 		err := c.Create(ctx, o, opts...)

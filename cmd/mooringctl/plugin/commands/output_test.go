@@ -17,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/commands"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -43,7 +44,7 @@ func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
 	drill.Status.Phase = v1alpha1.WorkflowWaiting
 	done := drill.DeepCopy()
 	done.Name, done.Status.Phase, done.Status.Report = "done", v1alpha1.WorkflowSucceeded, "done-report"
-	data, err := report.NewDrill(done, time.Now(), nil).Pack()
+	data, err := report.NewDrill(done, time.Now(), nil).Pack(document.WriteWorkflow)
 	require.NoError(t, err)
 	practised := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "done-report"}, BinaryData: data}
 	args := map[string]string{

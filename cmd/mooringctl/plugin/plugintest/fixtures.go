@@ -25,6 +25,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/system"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -75,7 +76,7 @@ func MeasuredDrill(t *testing.T, lost *v1alpha1.LostCommits) (*v1alpha1.ChaosExp
 	}
 	r := report.New(x, ended.Time, nil, func(*v1alpha1.ChaosTargetStatus) report.Memory { return report.Memory{} })
 	x.Status.Verdict = r.Status()
-	_, data, err := r.Pack()
+	_, data, err := r.Pack(document.WriteExperiment)
 	require.NoError(t, err)
 	return x, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: x.Status.Report}, BinaryData: data}
 }
@@ -103,7 +104,7 @@ func ExperimentWithReport(t *testing.T, name string, p99 float64) []client.Objec
 		}
 		return m
 	})
-	_, data, err := r.Pack()
+	_, data, err := r.Pack(document.WriteExperiment)
 	require.NoError(t, err)
 	return []client.Object{x, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name + "-report"}, BinaryData: data}}
 }

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/cmd/test/kit/timelines"
+	"github.com/mooring-dev/mooring/controller/answers/comparison"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/queries/comparison"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // withMeasurements adds what an inspection and the fleet page read. The values vary, so that a reply compresses
@@ -64,13 +64,13 @@ func (m *measurement) inspect(ctx context.Context) error {
 		return err
 	}
 	m.most("kubectl mooring inspect -A", time.Since(start).Seconds(), "s", 10)
-	var result report.Inspection
+	var result query.Inspection
 	if err := json.Unmarshal([]byte(out), &result); err != nil {
 		return fmt.Errorf("decode the inspection: %w", err)
 	}
 	measured := 0
 	for _, c := range result.Clusters {
-		if strings.Contains(c.ChecksWith(report.CheckPassed), "limits") {
+		if strings.Contains(c.ChecksWith(query.CheckPassed), "limits") {
 			measured++
 		}
 	}

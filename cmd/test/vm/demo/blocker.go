@@ -16,8 +16,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 	"github.com/mooring-dev/mooring/cmd/test/vm/bed"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 const (

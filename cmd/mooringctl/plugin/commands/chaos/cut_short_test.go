@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -18,7 +19,7 @@ func TestAnExperimentThatWasCutShortDoesNotPass(t *testing.T) {
 	x.Spec.Canary, x.Status.Verdict = nil, nil
 	x.Status.Conditions = []metav1.Condition{{Type: v1alpha1.CutShort, Status: metav1.ConditionTrue, Reason: "AgentRestarted", Message: why}}
 	var err error
-	_, stored.BinaryData, err = report.New(x, x.Status.EndedAt.Time, nil, func(*v1alpha1.ChaosTargetStatus) report.Memory { return report.Memory{} }).Pack()
+	_, stored.BinaryData, err = report.New(x, x.Status.EndedAt.Time, nil, func(*v1alpha1.ChaosTargetStatus) report.Memory { return report.Memory{} }).Pack(document.WriteExperiment)
 	require.NoError(t, err)
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, x, stored)
 

@@ -17,10 +17,10 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/reports"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/answers/comparison"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/queries/comparison"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 // A watch repeats the query after each step of the history. It survives maxWatchFailures in a row, as during an upgrade.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
+	"github.com/mooring-dev/mooring/controller/answers/comparison"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/queries/comparison"
 )
 
 var (

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 // maxExported limits the pods in one file.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
-	"github.com/mooring-dev/mooring/controller/web/page"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 )
 
 const (

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // briefItems is the number of items that a check lists without -o wide.
 const briefItems = 5
 
-func auditScore(x report.InspectedCluster) string {
+func auditScore(x query.InspectedCluster) string {
 	if x.Audit == nil {
 		return "-"
 	}
@@ -21,10 +21,10 @@ func auditScore(x report.InspectedCluster) string {
 }
 
 // printAudit omits the checks that do not apply, unless wide is true.
-func printAudit(t io.Writer, x report.InspectedCluster, wide bool) {
+func printAudit(t io.Writer, x query.InspectedCluster, wide bool) {
 	fmt.Fprintf(t, "\nAudit of %s:\nCHECK\tWEIGHT\tRESULT\tEVIDENCE\n", screen.OneLine(x.Title()))
 	for _, check := range x.Audit.Checks {
-		if check.Result == report.CheckNotApplicable && !wide {
+		if check.Result == query.CheckNotApplicable && !wide {
 			continue
 		}
 		if cut := len(check.Items) - briefItems; cut > 0 && !wide {
@@ -44,7 +44,7 @@ func printAudit(t io.Writer, x report.InspectedCluster, wide bool) {
 	}
 }
 
-func itemLines(items []report.AuditItem) (lines []string) {
+func itemLines(items []query.AuditItem) (lines []string) {
 	for _, item := range items {
 		lines = append(lines, "- "+screen.OneLine(item.Object+": "+item.Description()))
 		if item.Statement != "" {

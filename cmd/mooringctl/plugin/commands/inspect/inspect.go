@@ -13,8 +13,9 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 const help = `inspect checks each database cluster and gives it a score from 0 to 100: the weighted share of the checks that
@@ -81,7 +82,7 @@ func (o options) validate() error {
 	return nil
 }
 
-func fetch(ctx context.Context, c *plugin.Client, o options) (*report.Inspection, error) {
+func fetch(ctx context.Context, c *plugin.Client, o options) (*query.Inspection, error) {
 	s, err := c.Open()
 	if err != nil {
 		return nil, err
@@ -96,8 +97,8 @@ func fetch(ctx context.Context, c *plugin.Client, o options) (*report.Inspection
 	}
 
 	notice := "waiting for the agents, which read large servers slowly; --cached shows the latest results"
-	return poll(ctx, c, spec, notice, func(spec v1alpha1.DiagnosticQuerySpec) (*report.Inspection, bool, error) {
-		result := &report.Inspection{}
+	return poll(ctx, c, spec, notice, func(spec v1alpha1.DiagnosticQuerySpec) (*query.Inspection, bool, error) {
+		result := &query.Inspection{}
 		err := c.Query(ctx, s, namespace, spec, result)
 		if err != nil {
 			return nil, false, c.APIError("inspect", fmt.Errorf("%w%s", err, c.NamespaceHint()))
@@ -106,9 +107,9 @@ func fetch(ctx context.Context, c *plugin.Client, o options) (*report.Inspection
 	})
 }
 
-func printInspection(c *plugin.Client, result *report.Inspection, audit bool) error {
+func printInspection(c *plugin.Client, result *query.Inspection, audit bool) error {
 	if c.Format == "html" {
-		return result.HTML(c.Out)
+		return document.WriteInspection(result, c.Out)
 	}
 	if pods := result.Undeclared; len(pods) > 0 {
 		fmt.Fprintf(c.ErrOut, "database pods without a policy are not checked (%d, such as %s): run `%s adopt`\n",
@@ -128,7 +129,7 @@ func printInspection(c *plugin.Client, result *report.Inspection, audit bool) er
 		if audit {
 			cells = append(cells, auditScore(x))
 		}
-		screen.Row(t, append(cells, x.AllChecksWith(report.CheckFailed), x.AllChecksWith(report.CheckUnknown))...)
+		screen.Row(t, append(cells, x.AllChecksWith(query.CheckFailed), x.AllChecksWith(query.CheckUnknown))...)
 	}
 	if c.Format == "wide" || len(result.Clusters) == 1 {
 		for _, x := range result.Clusters {
@@ -141,7 +142,7 @@ func printInspection(c *plugin.Client, result *report.Inspection, audit bool) er
 	return t.Flush()
 }
 
-func printChecks(t io.Writer, x report.InspectedCluster) {
+func printChecks(t io.Writer, x query.InspectedCluster) {
 	fmt.Fprintf(t, "\n%s:\nCHECK\tWEIGHT\tRESULT\tEVIDENCE\n", screen.OneLine(x.Title()))
 	for _, check := range x.Checks {
 		printCheck(t, check)
@@ -149,7 +150,7 @@ func printChecks(t io.Writer, x report.InspectedCluster) {
 }
 
 // printCheck takes further lines that are safe to print.
-func printCheck(t io.Writer, check report.InspectionCheck, items ...string) {
+func printCheck(t io.Writer, check query.InspectionCheck, items ...string) {
 	var lines []string
 	for _, line := range check.Evidence {
 		lines = append(lines, screen.OneLine(line))

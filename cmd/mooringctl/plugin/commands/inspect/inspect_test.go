@@ -13,14 +13,13 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/report"
 )
 
 func TestInspect(t *testing.T) {
-	reply := report.Inspection{Undeclared: []string{"shop/cache-0"}, Clusters: []report.InspectedCluster{{
-		Namespace: "shop", Policy: "orders", Name: "orders", Score: 70, Checks: []report.InspectionCheck{
-			{Name: "limits", Weight: 5, Result: report.CheckFailed, Evidence: []string{"<script>\x1b[2J"}, Remedy: "set them"},
-			{Name: "drill", Weight: 10, Result: report.CheckUnknown},
+	reply := query.Inspection{Undeclared: []string{"shop/cache-0"}, Clusters: []query.InspectedCluster{{
+		Namespace: "shop", Policy: "orders", Name: "orders", Score: 70, Checks: []query.InspectionCheck{
+			{Name: "limits", Weight: 5, Result: query.CheckFailed, Evidence: []string{"<script>\x1b[2J"}, Remedy: "set them"},
+			{Name: "drill", Weight: 10, Result: query.CheckUnknown},
 		},
 	}}}
 	var last *v1alpha1.DiagnosticQuery
@@ -40,7 +39,7 @@ func TestInspect(t *testing.T) {
 		run("inspect --policy orders", 0))
 	require.Equal(t, []string{"shop", "orders"}, []string{last.Namespace, last.Spec.Policy})
 
-	var decoded report.Inspection
+	var decoded query.Inspection
 	require.NoError(t, json.Unmarshal([]byte(run("inspect -A -o json --fail-below 71", 1)), &decoded))
 	require.Equal(t, reply, decoded)
 	require.True(t, last.Spec.AllNamespaces && last.Namespace == "mooring-system")
@@ -61,13 +60,13 @@ func TestInspect(t *testing.T) {
 }
 
 func TestAudit(t *testing.T) {
-	reply := report.Inspection{Clusters: []report.InspectedCluster{{Namespace: "shop", Policy: "orders", Name: "orders", Score: 100}}}
-	reply.Clusters[0].Audit = &report.Audit{
-		Score: 40, Changes: []report.AuditChange{{Text: "fsync changed from on to off", Members: []string{"orders-1"}}},
-		Checks: []report.AuditCheck{{
-			InspectionCheck: report.InspectionCheck{Name: "durability", Weight: 10, Result: report.CheckFailed},
-			Items:           []report.AuditItem{{Object: "fsync\x1b", Evidence: "is off", Remedy: `ALTER SYSTEM "two  spaces"`}},
-			Exempt:          []report.AuditItem{{Object: "full_page_writes", Evidence: "is off", Reason: "ZFS"}},
+	reply := query.Inspection{Clusters: []query.InspectedCluster{{Namespace: "shop", Policy: "orders", Name: "orders", Score: 100}}}
+	reply.Clusters[0].Audit = &query.Audit{
+		Score: 40, Changes: []query.AuditChange{{Text: "fsync changed from on to off", Members: []string{"orders-1"}}},
+		Checks: []query.AuditCheck{{
+			InspectionCheck: query.InspectionCheck{Name: "durability", Weight: 10, Result: query.CheckFailed},
+			Items:           []query.AuditItem{{Object: "fsync\x1b", Evidence: "is off", Remedy: `ALTER SYSTEM "two  spaces"`}},
+			Exempt:          []query.AuditItem{{Object: "full_page_writes", Evidence: "is off", Reason: "ZFS"}},
 		}},
 	}
 	var specs []v1alpha1.DiagnosticQuerySpec

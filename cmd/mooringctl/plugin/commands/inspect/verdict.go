@@ -5,11 +5,11 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/api/verdict"
-	"github.com/mooring-dev/mooring/controller/report"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // judge says whether an inspection is complete and, unless minimum is 0, whether every database has that score.
-func judge(i *report.Inspection, minimum int) verdict.Verdict {
+func judge(i *query.Inspection, minimum int) verdict.Verdict {
 	scope := units.Counted(len(i.Clusters), "database cluster")
 	all := []verdict.Verdict{verdict.Good(scope, fmt.Sprintf("none scored below %d", minimum))}
 
@@ -26,7 +26,7 @@ func judge(i *report.Inspection, minimum int) verdict.Verdict {
 	return verdict.Worst(all...).Lacking(omissions(i, minimum)...)
 }
 
-func omissions(i *report.Inspection, minimum int) (all []string) {
+func omissions(i *query.Inspection, minimum int) (all []string) {
 	if minimum > 0 && len(i.Clusters) == 0 {
 		all = append(all, "no database cluster was inspected: check the namespace")
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/transport"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
-	"github.com/mooring-dev/mooring/controller/web/page"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 )
 
 const help = `ui serves read-only pages of the fleet, its statements, nodes and drills on 127.0.0.1, until you

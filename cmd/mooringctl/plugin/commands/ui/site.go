@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/controller/web/page"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 )
 
 // refresh is the interval between the updates of a visible page. Each is a write to etcd.

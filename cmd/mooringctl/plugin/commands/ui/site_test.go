@@ -21,10 +21,11 @@ import (
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 // shopOnly is a cluster in which the user may query one namespace.
@@ -76,7 +77,7 @@ func wholeFleet(t *testing.T) client.WithWatch {
 	experiment.Status.Report = "lag-report"
 	experiment.Status.Verdict = &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeNotRecovered}
 
-	_, data, err := (&report.Report{Name: "lag"}).Pack()
+	_, data, err := (&report.Report{Name: "lag"}).Pack(document.WriteExperiment)
 	require.NoError(t, err)
 	stored := &corev1.ConfigMap{BinaryData: data}
 	stored.Namespace = experiment.Namespace

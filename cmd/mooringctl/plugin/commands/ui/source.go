@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
+	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/web/page"
 )
 
 // source gets the data of the pages with the user's credentials: drills from their objects, and the rest with DiagnosticQueries.

@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/reports"
+	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -28,7 +29,7 @@ func TestTheReportOfAWorkflow(t *testing.T) {
 	w.Status.Report = "drill-report"
 	data, err := report.NewDrill(w, began, func(string) *v1alpha1.ChaosExperiment {
 		return &v1alpha1.ChaosExperiment{Status: v1alpha1.ChaosExperimentStatus{Verdict: &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeRecovered, Message: "The databases felt it.", RecoveryTime: &rto}}}
-	}).Pack()
+	}).Pack(document.WriteWorkflow)
 	require.NoError(t, err)
 	running := w.DeepCopy()
 	running.Name, running.Status = "running", workflowStatus(v1alpha1.WorkflowRunning, "0/1", "step first")

@@ -1,0 +1,30 @@
+package document
+
+import (
+	"strings"
+
+	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/controller/report"
+)
+
+// loadChart stacks the wait classes. It has no lines if the agent did not split any time.
+func loadChart(t *report.Target, a axis, lasted float64) chart {
+	totals := make([]guard.Step, len(t.Steps))
+	for i, s := range t.Steps {
+		totals[i] = guard.Step{At: s.At, Seconds: s.Seconds, Figures: guard.Figures{guard.Load: 0}}
+		for _, f := range report.LoadFigures() {
+			totals[i].Figures[guard.Load] += s.Figures[f]
+		}
+		a.top = max(a.top, totals[i].Figures[guard.Load])
+	}
+	d := a.chart("Load by wait class", lasted, curve{of: guard.Load, steps: totals})
+	d.Label, d.Lines = strings.Join(t.Changed(report.LoadFigures()...), "; "), nil
+	a.top = ceiling(guard.Load, a.top)
+	for i, area := range (Plot{a}).Stack(t.Steps, report.LoadFigures()) {
+		if class := state.WaitClasses()[i]; area != "" {
+			d.Lines = append(d.Lines, line{class.Label(), "area " + string(class), area})
+		}
+	}
+	return d
+}
