@@ -17,7 +17,7 @@ var groups = map[string][]string{
 		"daemon", "resources", "faults", "advisor", "storage", "statements", "diagnosis", "node", "database", "system", "sql", "api",
 	},
 	"controller": {
-		"daemon", "web", "admission", "drills", "resources", "queries", "policy", "safety", "cluster", "report", "api",
+		"daemon", "answers", "admission", "drills", "resources", "policy", "safety", "cluster", "report", "api",
 	},
 }
 
@@ -56,6 +56,26 @@ func TestGroupsImportDownward(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestWhatCoordinatesDependsOnNothingThatAnswersOrRenders(t *testing.T) {
+	for _, p := range packages(t) {
+		if !within(p.short(), "controller") || p.short() == "controller/daemon" || within(p.short(), "controller/answers") {
+			continue
+		}
+
+		for _, d := range p.Deps {
+			assert.False(t, within(d, module+"/controller/answers", "maragu.dev/gomponents"), "%s depends on %s", p.short(), d)
+		}
+	}
+}
+
+func TestOnlyPagesDependOnHTML(t *testing.T) {
+	for _, p := range packages(t) {
+		if within(p.short(), "controller/answers") && !within(p.short(), "controller/answers/web") {
+			assert.NotContains(t, p.Deps, "maragu.dev/gomponents", p.short())
+		}
+	}
 }
 
 func TestAgentImportsNothingFromTheController(t *testing.T) {

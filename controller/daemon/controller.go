@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/mooring-dev/mooring/controller/admission/celrules"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/answers/web/server"
 	"github.com/mooring-dev/mooring/controller/api/crds"
@@ -101,13 +102,13 @@ type Prometheus struct {
 
 // Controller watches and reconciles Mooring's resources.
 type Controller struct {
-	pages    server.Reader
 	opts     Options
 	log      *slog.Logger
 	registry *prometheus.Registry
 	fleet    *fleet.Fleet
 	queues   wiring.Queues
 	r        *wiring.Reconcilers
+	answers  *answers.Service
 	source   *wiring.Source
 	// waits describes what the controller is waiting for. It is empty when the controller is ready.
 	waits atomic.Pointer[string]
@@ -187,8 +188,7 @@ func New(o Options) (*Controller, error) {
 	}
 
 	c.r = wiring.New(d)
-	c.registerDiagnosis()
-	c.registerAudit()
+	c.answers = c.newAnswers()
 	c.source = wiring.NewSource(c.r, c.queues)
 	c.r.Liveness.Nodes, c.r.Liveness.Changed = c.fleet, c.source.Verdict
 	c.registry.MustRegister(wiring.NewGauges(c.cached, c.queues.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
@@ -238,11 +238,10 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	})
 	defer cancel(nil) // must run before wg.Wait
 	if c.opts.Page != nil {
-		site, err := server.NewServer(c.opts.Config, c.pages, c.currentLeader, c.opts.Namespace, c.log)
+		site, err := server.NewServer(c.opts.Config, c.answers, c.currentLeader, c.opts.Namespace, c.log)
 		if err != nil {
 			return err
 		}
-		site.Queries = c.r.Queries
 		wg.Go(func() {
 			if err := site.Serve(ctx, c.opts.Page); err != nil {
 				cancel(fmt.Errorf("serve the web UI: %w", err))
@@ -426,9 +425,8 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { c.answerQueries(ctx) })
-	wg.Go(func() { c.compareShards(ctx) })
+	wg.Go(func() { c.answers.Run(ctx) })
 	wg.Go(func() { wait.UntilWithContext(ctx, c.r.MarkOriginals, wiring.MarkInterval) })
-	wg.Go(func() { c.r.Inspector.Export(ctx) })
 	wg.Go(func() { c.r.Trends.Run(ctx, c.log) })
 	for range workers {
 		for _, q := range c.queues.All() {

@@ -2,14 +2,12 @@ package daemon
 
 import (
 	"context"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/responder"
-	"github.com/mooring-dev/mooring/controller/answers/web/server"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 )
@@ -24,37 +22,25 @@ func (c *Controller) answerQueries(ctx context.Context) {
 		c.log.Error("cannot create the client for DiagnosticQueries", "component", "query", "err", err)
 		return
 	}
-	r := responder.Responder{Client: own, Handlers: c.r.Queries, Namespace: c.opts.Namespace, Log: c.log}
+	r := responder.Responder{Client: own, Answers: c.answers, Namespace: c.opts.Namespace, Log: c.log}
 	r.Run(ctx)
 }
 
-func (c *Controller) registerDiagnosis() {
-	service := diagnosis.Service{Inventory: c.r.Inventory, Agents: c.fleet}
-	for _, t := range []v1alpha1.QueryType{
-		v1alpha1.QueryTop, v1alpha1.QuerySessions, v1alpha1.QueryDiagnose, v1alpha1.QueryIncidents, v1alpha1.QueryPlan,
-	} {
-		c.r.Queries[t] = service.Handle
-	}
-	c.r.Queries[v1alpha1.QueryCompare] = diagnosis.PeriodComparer{Service: service, Inspector: c.fleet, Now: time.Now}.Handle
-	c.r.Queries[v1alpha1.QueryRecords] = service.HandleRecords
-	c.r.Queries[v1alpha1.QueryLogin] = diagnosis.LoginChecker{Inventory: c.r.Inventory, Agents: c.fleet}.Handle
-	c.r.Queries[v1alpha1.QueryNUMA] = diagnosis.NewPlacements(c.r.Inventory, c.fleet).Handle
-	c.r.Queries[v1alpha1.QueryMetrics] = c.answerMetrics
-
-	c.pages = server.Reader{
-		Kube:      c.r.Kube,
-		Agents:    c.fleet,
-		Inventory: c.r.Inventory,
-		Liveness:  c.r.Liveness,
-		Gateways:  &diagnosis.GatewayComparer{Service: service},
-	}
-	for _, t := range []v1alpha1.QueryType{v1alpha1.QueryFleet, v1alpha1.QueryNodes, v1alpha1.QueryPeriod, v1alpha1.QueryDatabase} {
-		c.r.Queries[t] = c.pages.Answer
-	}
-}
-
-// compareShards runs until ctx ends.
-func (c *Controller) compareShards(ctx context.Context) {
-	comparer := diagnosis.Comparer{Inventory: c.r.Inventory, Agents: c.fleet, Log: c.log, Trends: c.r.Trends}
-	comparer.Run(ctx)
+// newAnswers connects the part that answers to the part that coordinates.
+func (c *Controller) newAnswers() *answers.Service {
+	return answers.New(answers.Dependencies{
+		Kube:        c.r.Kube,
+		Statuses:    c.fleet,
+		Agents:      c.fleet,
+		Inventory:   c.r.Inventory,
+		Clusters:    c.r.Clusters,
+		Trends:      c.r.Trends,
+		Liveness:    c.r.Liveness,
+		Resizes:     c.r.Resizes,
+		Experiments: c.r.Planner,
+		Namespace:   c.opts.Namespace,
+		Registry:    c.registry,
+		Log:         c.log,
+		Now:         c.r.Now,
+	})
 }

@@ -85,11 +85,11 @@ func (s oldCluster) testQueries(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 
-	var reply query.Reply
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QuerySessions}
+	var reply *query.Reply
+	remote := query.Remote{Kube: dana, ControllerNamespace: "shop"}
 	eventually(t, "the controller knows the pod", func() bool {
 		start := time.Now()
-		err := query.Do(ctx, dana, "shop", spec, &reply)
+		reply, err = query.KindSessions.Ask(ctx, remote, "shop", query.Selection{})
 		t.Log("query:", time.Since(start), err)
 		return err == nil
 	})
@@ -97,7 +97,8 @@ func (s oldCluster) testQueries(t *testing.T) {
 	require.Equal(t, "user of shop/db-0/pg", reply.Instances[0].Sessions.Value.GetSessions()[0].GetUser())
 
 	for _, namespace := range []string{"default", defaultNamespace} {
-		require.ErrorContains(t, query.Do(ctx, dana, namespace, spec, &reply), `User "dana" cannot create`)
+		_, err = query.KindSessions.Ask(ctx, remote, namespace, query.Selection{})
+		require.ErrorContains(t, err, `User "dana" cannot create`)
 	}
 	require.True(t, apierrors.IsForbidden(dana.List(ctx, &v1alpha1.DiagnosticQueryList{}, client.InNamespace("shop"))))
 	for _, user := range []string{"tester", "operator"} {
@@ -105,11 +106,12 @@ func (s oldCluster) testQueries(t *testing.T) {
 		require.True(t, apierrors.IsForbidden(s.as(t, user).Create(ctx, q)), user)
 	}
 
-	spec = v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryDiagnose, At: new(metav1.Now()), WindowSeconds: 60}
-	require.NoError(t, query.Do(ctx, dana, "shop", spec, &reply))
+	spec := query.PeriodRequest{At: new(metav1.Now()), WindowSeconds: 60}
+	reply, err = query.KindDiagnose.Ask(ctx, remote, "shop", spec)
+	require.NoError(t, err)
 	require.Contains(t, reply.Instances[0].Error, "the agent is too old")
-	spec.AllNamespaces = true
-	require.ErrorContains(t, query.Do(ctx, dana, "shop", spec, &reply), "only in the controller's namespace")
+	_, err = query.KindDiagnose.Ask(ctx, remote, "", spec)
+	require.ErrorContains(t, err, "only in the controller's namespace")
 }
 
 // reserveAgentPort returns the controller's flag for the port on which a test can serve an agent.

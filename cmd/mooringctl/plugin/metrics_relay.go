@@ -72,7 +72,5 @@ func (r *MetricsRelay) send(ctx context.Context, c client.Client, namespace stri
 	}
 	r.mu.Unlock()
 
-	var reply query.Metrics
-	err := query.Do(ctx, c, namespace, v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryMetrics, Metrics: &q.selection}, &reply)
-	return reply, err
+	return query.KindMetrics.Ask(ctx, query.Remote{Kube: c}, namespace, query.MetricsRequest{Metrics: &q.selection})
 }

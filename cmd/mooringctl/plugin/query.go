@@ -4,23 +4,34 @@ import (
 	"context"
 
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
-// Query sends a query to the controller and decodes its reply. It waits at most for --request-timeout.
-func (c *Client) Query(ctx context.Context, s *Session, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
-	ctx, cancel := c.WithTimeout(ctx)
-	defer cancel()
-
-	return query.Do(ctx, s, namespace, spec, reply)
+// Queries returns the client for questions to the controller. Each waits at most for --request-timeout.
+func (c *Client) Queries(s *Session) query.Client {
+	return sessionQueries{client: c, session: s}
 }
 
-// QueryNamespace returns the namespace in which to send a query. One about all namespaces belongs in the controller's.
-func (c *Client) QueryNamespace(ctx context.Context, s *Session, allNamespaces bool) string {
-	if !allNamespaces {
-		return s.Namespace
+// QueryScope returns the namespace that a query is about, which is empty for all.
+func (s *Session) QueryScope(allNamespaces bool) string {
+	if allNamespaces {
+		return ""
 	}
 
-	c.FindSystemNamespace(ctx, s)
-	return c.SystemNamespace
+	return s.Namespace
+}
+
+type sessionQueries struct {
+	client  *Client
+	session *Session
+}
+
+func (q sessionQueries) Send(ctx context.Context, call query.Call) error {
+	if call.Namespace == "" {
+		q.client.FindSystemNamespace(ctx, q.session)
+	}
+
+	ctx, cancel := q.client.WithTimeout(ctx)
+	defer cancel()
+
+	return query.Remote{Kube: q.session, ControllerNamespace: q.client.SystemNamespace}.Send(ctx, call)
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
@@ -27,7 +27,7 @@ type Service struct {
 }
 
 // Answer serves a user with access to a namespace, or to all if that is empty.
-func (s Service) Answer(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+func (s Service) Answer(ctx context.Context, namespace string, spec query.CapacityRequest) (*query.Capacity, error) {
 	cluster, err := s.Clusters.Read(ctx)
 	if err != nil {
 		return nil, err

@@ -208,10 +208,9 @@ func (w *world) service(t *testing.T) Service {
 }
 
 func (w *world) ask(t *testing.T, namespace string) *query.Capacity {
-	reply, err := w.service(t).Answer(t.Context(), namespace, v1alpha1.DiagnosticQuerySpec{})
+	result, err := w.service(t).Answer(t.Context(), namespace, query.CapacityRequest{})
 	require.NoError(t, err)
 
-	result := reply.(*query.Capacity)
 	result.Conclude(query.ScopeOf(namespace, ""), forecast.Horizon)
 
 	return result
@@ -312,7 +311,7 @@ func TestMissingDataIsUnknown(t *testing.T) {
 	require.Len(t, reply.Young(), 2)
 	require.Contains(t, reply.Summary(), "It is not known yet what fills first. Scope: all namespaces. Not checked: some pods")
 
-	_, err := w.service(t).Answer(t.Context(), "", v1alpha1.DiagnosticQuerySpec{Pool: "slow"})
+	_, err := w.service(t).Answer(t.Context(), "", query.CapacityRequest{Pool: "slow"})
 	require.ErrorContains(t, err, `no node is in a NodePool named "slow"`)
 }
 

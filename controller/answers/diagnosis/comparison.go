@@ -39,13 +39,8 @@ type PeriodComparer struct {
 	Now       func() time.Time
 }
 
-// Handle is Compare as a responder.Handler.
-func (s PeriodComparer) Handle(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	return s.Compare(ctx, namespace, spec)
-}
-
 // Compare reads the history of one database, and judges its later period against the earlier one.
-func (s PeriodComparer) Compare(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Comparison, error) {
+func (s PeriodComparer) Compare(ctx context.Context, namespace string, spec query.CompareRequest) (*query.Comparison, error) {
 	now := s.Now()
 	if err := checkComparison(spec, now); err != nil {
 		return nil, err
@@ -60,7 +55,7 @@ func (s PeriodComparer) Compare(ctx context.Context, namespace string, spec v1al
 		in.Guards = append(in.Guards, limit)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 
 	d, err := s.selectCompared(ctx, namespace, spec, now)
@@ -88,7 +83,7 @@ func (s PeriodComparer) Compare(ctx context.Context, namespace string, spec v1al
 	return r, nil
 }
 
-func checkComparison(spec v1alpha1.DiagnosticQuerySpec, now time.Time) error {
+func checkComparison(spec query.CompareRequest, now time.Time) error {
 	r := cmp.Or(spec.Compare, &v1alpha1.ComparisonRequest{})
 	hasChange := r.Change != nil || r.Kind != ""
 	oldest := now.Add(-retention)
@@ -115,14 +110,14 @@ func spanOf(r *v1alpha1.TimeRange) query.Span { return query.Span{From: r.From.T
 
 // selectCompared finds the members of the whole history, because the periods are not known yet.
 func (s PeriodComparer) selectCompared(
-	ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec, now time.Time,
+	ctx context.Context, namespace string, spec query.CompareRequest, now time.Time,
 ) (*comparedDatabase, error) {
 	current, _, err := s.Inventory.Servers(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
 
-	whole := v1alpha1.DiagnosticQuerySpec{Type: spec.Type, At: &metav1.Time{Time: now}, WindowSeconds: historySeconds}
+	whole := question{Type: v1alpha1.QueryCompare, At: &metav1.Time{Time: now}, WindowSeconds: historySeconds}
 	p, err := s.periodOf(ctx, namespace, whole)
 	if err != nil {
 		return nil, err
@@ -172,7 +167,7 @@ func (p *period) placeFormer(x *inventory.Server, current []inventory.Server) {
 }
 
 // selectDatabase takes the name of a database, a policy or a pod. A pod stands for its shard.
-func selectDatabase(all []inventory.Server, namespace string, spec v1alpha1.DiagnosticQuerySpec) (string, []inventory.Server, error) {
+func selectDatabase(all []inventory.Server, namespace string, spec query.CompareRequest) (string, []inventory.Server, error) {
 	matching := func(matches func(inventory.Server) bool) []inventory.Server {
 		return slices.DeleteFunc(slices.Clone(all), func(x inventory.Server) bool { return !matches(x) })
 	}
@@ -215,7 +210,7 @@ func selectDatabase(all []inventory.Server, namespace string, spec v1alpha1.Diag
 }
 
 // choosePeriods also reads the course of each member.
-func (d *comparedDatabase) choosePeriods(ctx context.Context, spec v1alpha1.DiagnosticQuerySpec, now time.Time) (comparison.Periods, error) {
+func (d *comparedDatabase) choosePeriods(ctx context.Context, spec query.CompareRequest, now time.Time) (comparison.Periods, error) {
 	r := spec.Compare
 	if r.Before != nil {
 		p := comparison.Between(spanOf(r.Before), spanOf(r.After), now)

@@ -120,7 +120,7 @@ func (d *comparedDatabase) read(ctx context.Context, x *compared, span query.Spa
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 
-	request := diagnoseRequest(x.server, v1alpha1.DiagnosticQuerySpec{}, d.period)
+	request := diagnoseRequest(x.server, question{}, d.period)
 	request.Since = durationpb.New(min(max(span.Length(), minRequested), retention))
 	request.Until = timestamppb.New(span.To)
 	request.Timeline = r

@@ -107,9 +107,8 @@ func (*timelineAgents) QueryPlan(context.Context, string, *agentpb.QueryPlanRequ
 	return &agentpb.QueryPlanReply{}, nil
 }
 
-func aroundTheChange(database string) v1alpha1.DiagnosticQuerySpec {
-	return v1alpha1.DiagnosticQuerySpec{
-		Type:     v1alpha1.QueryCompare,
+func aroundTheChange(database string) query.CompareRequest {
+	return query.CompareRequest{
 		Database: database,
 		Compare:  &v1alpha1.ComparisonRequest{Change: &metav1.Time{Time: comparedChange}},
 	}
@@ -119,7 +118,7 @@ func TestOneSlowerShardMakesTheDatabaseWorse(t *testing.T) {
 	a := &timelineAgents{shardAgents: shardAgents{slow: "n6"}}
 	s := a.comparer(4)
 
-	last := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryCompare, Compare: &v1alpha1.ComparisonRequest{Kind: "last"}}
+	last := query.CompareRequest{Compare: &v1alpha1.ComparisonRequest{Kind: "last"}}
 	r, err := s.Compare(t.Context(), "db", last)
 	require.NoError(t, err)
 	assert.Equal(t, query.Worse, r.Verdict)

@@ -24,12 +24,12 @@ const (
 )
 
 // Database answers a query of that type.
-func (s Service) Database(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Database, error) {
-	if namespace == "" || spec.Database == "" || spec.Pod != "" {
+func (s Service) Database(ctx context.Context, namespace string, request query.PeriodRequest) (*query.Database, error) {
+	spec := question{v1alpha1.QueryDiagnose, request}
+	if spec.Database == "" || spec.Pod != "" {
 		return nil, errors.New("a query of type Database requires spec.database, and takes no spec.pod")
 	}
-	spec.Type = v1alpha1.QueryDiagnose
-	reply, err := s.Query(ctx, namespace, spec)
+	reply, err := s.ask(ctx, namespace, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func membersOf(all []inventory.Server, database string) []inventory.Server {
 // summedDatabases returns the members of the selected databases. Top omits those that have one shard, no incident of it,
 // and few enough members to list.
 func (p *period) summedDatabases(
-	all, selected []inventory.Server, spec v1alpha1.DiagnosticQuerySpec,
+	all, selected []inventory.Server, spec question,
 ) map[string][]inventory.Server {
 	if spec.Pod != "" || spec.Type != v1alpha1.QueryTop && spec.Type != v1alpha1.QueryDiagnose {
 		return nil
@@ -78,7 +78,7 @@ func (p *period) summedDatabases(
 
 // listedServers returns those that get an entry of their own. The counters of a large database would not fit in a reply.
 func listedServers(
-	selected []inventory.Server, summed map[string][]inventory.Server, spec v1alpha1.DiagnosticQuerySpec,
+	selected []inventory.Server, summed map[string][]inventory.Server, spec question,
 ) []inventory.Server {
 	if spec.Type != v1alpha1.QueryTop || len(selected) <= maxTopServers {
 		return selected
@@ -88,7 +88,7 @@ func listedServers(
 
 // addDatabases sums up each database, with the findings that the reply already has.
 func (s Service) addDatabases(
-	ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec,
+	ctx context.Context, namespace string, spec question,
 	summed map[string][]inventory.Server, former []inventory.Server, reply *query.Reply,
 ) error {
 	if len(summed) == 0 {

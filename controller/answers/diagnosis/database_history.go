@@ -91,7 +91,7 @@ func (p *period) splitsShard(m *measured, at time.Time) bool {
 
 // addIncidents lists the incidents without their evidence, the latest first. An open page repeats this on every member,
 // so a large database gets only those of the period.
-func (s Service) addIncidents(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec, d *query.Database) {
+func (s Service) addIncidents(ctx context.Context, namespace string, spec question, d *query.Database) {
 	d.WholeHistory = len(d.Members()) <= maxTopServers
 	if d.WholeHistory {
 		spec.At, spec.WindowSeconds = nil, historySeconds

@@ -12,7 +12,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
@@ -49,7 +48,7 @@ type timedStep struct {
 
 // measure reduces each history as it arrives, because those of a large database would fill the memory.
 func (s Service) measure(
-	ctx context.Context, servers, former []inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period,
+	ctx context.Context, servers, former []inventory.Server, spec question, p period,
 ) []*measured {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
@@ -74,7 +73,7 @@ func (s Service) measure(
 }
 
 func (s Service) addHistory(
-	ctx context.Context, m *measured, x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period,
+	ctx context.Context, m *measured, x inventory.Server, spec question, p period,
 ) error {
 	m.names = append(m.names, x.Name)
 	if x.Pod.Spec.NodeName == "" {

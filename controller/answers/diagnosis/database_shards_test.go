@@ -101,7 +101,7 @@ func TestTheStateOfAShardComesFirst(t *testing.T) {
 		{v1alpha1.ShardNoMembers, 0, "critical", "", "critical no-members"},
 	} {
 		s := twoShards(&historyAgents{shardAgents{slow: c.slow}}, c.pods, secondShardIs(c.state, c.severity))
-		reply, err := s.Query(t.Context(), "db", spec{Type: v1alpha1.QueryDiagnose, Policy: "pg"})
+		reply, err := s.ask(t.Context(), "db", spec{Type: v1alpha1.QueryDiagnose, Policy: "pg"})
 		require.NoError(t, err)
 		d := reply.Databases[0]
 		health, reason := d.Verdict()
@@ -111,10 +111,10 @@ func TestTheStateOfAShardComesFirst(t *testing.T) {
 	}
 
 	s := twoShards(&historyAgents{}, 4, secondShardIs(v1alpha1.ShardTwoPrimaries, "critical"))
-	reply, err := s.Query(t.Context(), "db", spec{Type: v1alpha1.QueryDiagnose, Pod: "pg-3"})
+	reply, err := s.ask(t.Context(), "db", spec{Type: v1alpha1.QueryDiagnose, Pod: "pg-3"})
 	require.NoError(t, err)
 	require.Equal(t, "two-primaries", reply.Instances[0].Diagnosis.Value.Explain.Findings[0].Kind, "each member shows it")
-	d, err := s.Database(t.Context(), "db", spec{Database: "pg"})
+	d, err := s.Database(t.Context(), "db", query.PeriodRequest{Database: "pg"})
 	require.NoError(t, err)
 	require.Len(t, d.Findings, 2, "the incident is listed once")
 	require.Equal(t, agentpb.HealthCritical, d.Shards[1].Members[1].Health)
@@ -128,7 +128,7 @@ func TestADatabaseHasItsHistory(t *testing.T) {
 		first.Failover = &v1alpha1.ShardFailover{From: "pg-0", Time: metav1.NewTime(time.Now().Add(-50 * time.Second))}
 		first.Members[0].EarlierNodes = []v1alpha1.EarlierNode{{Node: "gone", Until: metav1.Now()}}
 	})
-	d, err := s.Database(t.Context(), "db", spec{Database: "pg"})
+	d, err := s.Database(t.Context(), "db", query.PeriodRequest{Database: "pg"})
 	require.NoError(t, err)
 	require.InDelta(t, 2000, d.ShardSeries.Calls[5], 1)
 	require.InDelta(t, 4, d.ShardSeries.Errors[5], 0.01)
@@ -139,7 +139,7 @@ func TestADatabaseHasItsHistory(t *testing.T) {
 	require.Equal(t, []string{"pg-0 (earlier, on gone)"}, d.MissingHistory)
 	require.Equal(t, []query.Gap{{Member: "pg-0", Node: "gone"}}, d.Gaps)
 
-	d, err = s.Database(t.Context(), "db", spec{Database: "pg", Digest: "d0"})
+	d, err = s.Database(t.Context(), "db", query.PeriodRequest{Database: "pg", Digest: "d0"})
 	require.NoError(t, err)
 	require.Len(t, d.Statements, 1)
 	require.InDelta(t, 0.099, d.Shards[1].Members[1].Activity.MeanSeconds, 0.0001)

@@ -125,7 +125,7 @@ func TestALargeDatabaseIsSummed(t *testing.T) {
 	key, err := ecdh.P256().GenerateKey(nil)
 	require.NoError(t, err)
 	for _, kind := range []v1alpha1.QueryType{v1alpha1.QueryTop, v1alpha1.QueryDiagnose} {
-		reply, err := s.Query(t.Context(), "db", spec{Type: kind, Policy: "pg"})
+		reply, err := s.ask(t.Context(), "db", spec{Type: kind, Policy: "pg"})
 		require.NoError(t, err)
 		_, err = query.Seal(key.PublicKey().Bytes(), reply)
 		require.NoError(t, err)
@@ -143,11 +143,11 @@ func TestALargeDatabaseIsSummed(t *testing.T) {
 		require.InDelta(t, 50, first.Slowest.Value/first.MedianSeconds, 1)
 	}
 
-	d, err := s.Database(t.Context(), "db", spec{Database: "pg"})
+	d, err := s.Database(t.Context(), "db", query.PeriodRequest{Database: "pg"})
 	require.NoError(t, err)
 	health, reason := d.Verdict()
 	require.Equal(t, []string{"critical", "pg-7: slow"}, []string{health, reason})
-	_, err = s.Database(t.Context(), "db", spec{Database: "other"})
+	_, err = s.Database(t.Context(), "db", query.PeriodRequest{Database: "other"})
 	require.ErrorIs(t, err, ErrNoInstance)
 }
 
@@ -173,7 +173,7 @@ func TestADatabaseIsHealthyOnlyIfEveryMemberIs(t *testing.T) {
 	} {
 		s := Service{shardedInventory(a), a}
 		for _, kind := range []v1alpha1.QueryType{v1alpha1.QueryTop, v1alpha1.QueryDiagnose} {
-			reply, err := s.Query(t.Context(), "db", spec{Type: kind, Policy: "pg"})
+			reply, err := s.ask(t.Context(), "db", spec{Type: kind, Policy: "pg"})
 			require.NoError(t, err)
 			health, reason := reply.Databases[0].Verdict()
 			require.Regexp(t, want, health+" "+reason)

@@ -24,7 +24,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 )
 
-type spec = v1alpha1.DiagnosticQuerySpec
+type spec = question
 
 // agents has db/pg-0, a pooler in front of it, and payroll/pg-0. The server of db/pg-1 has exited, and node n2 is down.
 type agents struct{}
@@ -76,7 +76,7 @@ func pod(namespace, name, ip string) *corev1.Pod {
 func run(t *testing.T, s spec, more ...client.Object) (*query.Reply, error) {
 	c := fixture.Client(append(more, fixture.Policy(), fixture.Pod(0), fixture.Pod(1), fixture.Pod(2),
 		pod("db", "pooler", "10.0.0.1"), pod("payroll", "pg-0", ""), pod("payroll", "payroll-app", "10.0.0.2"))...)
-	reply, err := Service{inventory.New(c, agents{}, inventory.AgentLocation{}), agents{}}.Query(t.Context(), "db", s)
+	reply, err := Service{inventory.New(c, agents{}, inventory.AgentLocation{}), agents{}}.ask(t.Context(), "db", s)
 	text, jsonErr := json.Marshal(reply)
 	require.NoError(t, jsonErr)
 	require.NotContains(t, string(text), "payroll")

@@ -35,7 +35,7 @@ type period struct {
 	shards  []storedShard
 }
 
-func (s Service) periodOf(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (p period, err error) {
+func (s Service) periodOf(ctx context.Context, namespace string, spec question) (p period, err error) {
 	if spec.Type == v1alpha1.QuerySessions || spec.Type == v1alpha1.QueryTop && spec.At == nil {
 		return p, nil
 	}

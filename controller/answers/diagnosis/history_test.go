@@ -60,7 +60,7 @@ func TestHistoryIsReadFromTheNodeThatHasIt(t *testing.T) {
 		client := fixture.Client(policy, fixture.Pod(0), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "old"}},
 			&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "db", CreationTimestamp: created}})
 		c.Type = v1alpha1.QueryIncidents
-		reply, err := Service{inventory.New(client, moved{}, inventory.AgentLocation{}), moved{}}.Query(t.Context(), "db", c.spec)
+		reply, err := Service{inventory.New(client, moved{}, inventory.AgentLocation{}), moved{}}.ask(t.Context(), "db", c.spec)
 		require.NoError(t, err, name)
 		var names []string
 		for _, in := range reply.Instances {

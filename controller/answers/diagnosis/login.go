@@ -12,7 +12,6 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
@@ -25,8 +24,8 @@ type LoginChecker struct {
 	}
 }
 
-// Handle is a responder.Handler.
-func (lc LoginChecker) Handle(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+// Check returns the grants that the login of a policy lacks.
+func (lc LoginChecker) Check(ctx context.Context, namespace string, spec query.PolicyRequest) (*query.Login, error) {
 	if spec.Policy == "" {
 		return nil, errors.New("a query of type Login requires spec.policy")
 	}
@@ -38,11 +37,11 @@ func (lc LoginChecker) Handle(ctx context.Context, namespace string, spec v1alph
 	servers = slices.DeleteFunc(servers, func(x inventory.Server) bool {
 		return x.Policy != spec.Policy || x.Instance != nil && x.Instance.GetPolicy() == "" && x.Name != x.Pod.Name // a sidecar
 	})
-	if err := checkSelection(len(servers), len(servers), namespace, spec); err != nil {
+	if err := checkSelection(len(servers), len(servers), namespace, question{Policy: spec.Policy}); err != nil {
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 	replies := make([]*agentpb.CheckLoginReply, len(servers))
 	errs := make([]error, len(servers))

@@ -93,7 +93,7 @@ func (s Service) withSilentNodes(namespace string, p period, former []inventory.
 
 // missingNodes returns the nodes that a reply lacks. In a query for a namespace, any pod can have a server that only
 // its agent knows.
-func (s Service) missingNodes(spec v1alpha1.DiagnosticQuerySpec, selected []inventory.Server, pods []corev1.Pod) (nodes []string) {
+func (s Service) missingNodes(spec query.Selection, selected []inventory.Server, pods []corev1.Pod) (nodes []string) {
 	if spec.Pod == "" && spec.Policy == "" {
 		nodes = s.Inventory.MissingNodes(pods)
 	}
@@ -107,7 +107,7 @@ func (s Service) missingNodes(spec v1alpha1.DiagnosticQuerySpec, selected []inve
 }
 
 // addStates adds what the controller knows about the members to what their agents have replied.
-func (p *period) addStates(spec v1alpha1.DiagnosticQuerySpec, all, selected []inventory.Server, reply *query.Reply) {
+func (p *period) addStates(spec question, all, selected []inventory.Server, reply *query.Reply) {
 	shown := make([]bool, len(p.outages)) // a pod can have several servers
 	for i := range reply.Instances {
 		in := &reply.Instances[i]
@@ -134,7 +134,7 @@ func (p *period) addStates(spec v1alpha1.DiagnosticQuerySpec, all, selected []in
 	}
 }
 
-func (p *period) addFinding(spec v1alpha1.DiagnosticQuerySpec, in *query.Instance, o outage) {
+func (p *period) addFinding(spec question, in *query.Instance, o outage) {
 	d := cmp.Or(in.Diagnosis.Value, &agentpb.DiagnoseReply{})
 	in.Diagnosis.Value = d
 	if spec.Type == v1alpha1.QueryIncidents {

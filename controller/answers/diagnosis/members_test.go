@@ -42,7 +42,7 @@ func TestAnswersAfterANodeLoss(t *testing.T) {
 		}
 		c := fixture.Client(append(pods, p, fixture.Pod(1), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "db"}})...)
 		service := Service{Inventory: inventory.New(c, lostPrimary{}, inventory.AgentLocation{}), Agents: lostPrimary{}}
-		reply, err := service.Query(t.Context(), "db", s)
+		reply, err := service.ask(t.Context(), "db", s)
 		require.NoError(t, err)
 		return reply
 	}

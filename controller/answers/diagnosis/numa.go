@@ -14,7 +14,6 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -45,14 +44,14 @@ func NewPlacements(inv *inventory.Inventory, agents PlacementAgents) *Placements
 	return &Placements{inventory: inv, agents: agents, estimates: cache.NewLRUExpireCache(maxEstimates)}
 }
 
-// Handle is a responder.Handler.
-func (p *Placements) Handle(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+// Answer describes the selected machines.
+func (p *Placements) Answer(ctx context.Context, namespace string, spec query.NUMARequest) (*query.NUMA, error) {
 	nodes, err := p.nodesOf(ctx, namespace, spec)
 	if err != nil {
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 	reply := &query.NUMA{}
 	for _, node := range nodes {
@@ -62,7 +61,7 @@ func (p *Placements) Handle(ctx context.Context, namespace string, spec v1alpha1
 }
 
 // nodesOf returns the nodes that a query selects. A namespace's user sees only those that run its servers.
-func (p *Placements) nodesOf(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) ([]string, error) {
+func (p *Placements) nodesOf(ctx context.Context, namespace string, spec query.NUMARequest) ([]string, error) {
 	if namespace == "" {
 		all, err := p.inventory.AgentNodes(ctx, nil)
 		if err == nil && (spec.Pod != "" || !slices.Contains(all, spec.Node)) {
@@ -76,7 +75,7 @@ func (p *Placements) nodesOf(ctx context.Context, namespace string, spec v1alpha
 		return nil, err
 	}
 	nodes := map[string]bool{}
-	for _, x := range selectServers(servers, spec) {
+	for _, x := range selectServers(servers, spec.Selection) {
 		if node := x.Pod.Spec.NodeName; node != "" && (spec.Node == "" || node == spec.Node) {
 			nodes[node] = true
 		}
@@ -84,7 +83,7 @@ func (p *Placements) nodesOf(ctx context.Context, namespace string, spec v1alpha
 	if len(nodes) == 0 && spec.Node != "" {
 		return nil, fmt.Errorf("%w on node %q: list the instances with `kubectl mooring instances -n %s`", ErrNoInstance, spec.Node, namespace)
 	}
-	return slices.Sorted(maps.Keys(nodes)), checkSelection(len(nodes), len(nodes), namespace, spec)
+	return slices.Sorted(maps.Keys(nodes)), checkSelection(len(nodes), len(nodes), namespace, question{Selection: spec.Selection})
 }
 
 // machine describes a node. An empty namespace selects the instances of all, and pod the one to estimate.

@@ -15,12 +15,12 @@ const historySeconds = 14 * 24 * 3600
 // Period answers a query of that type. It also returns the incidents of the pod's whole history, without their
 // evidence, so that a page can lead to them from any period.
 func (s Service) Period(
-	ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec,
+	ctx context.Context, namespace string, request query.PeriodRequest,
 ) (reply query.Reply, incidents []query.Instance, _ error) {
 	var wg sync.WaitGroup
-	whole := v1alpha1.DiagnosticQuerySpec{Pod: spec.Pod, WindowSeconds: historySeconds}
+	whole := question{Pod: request.Pod, WindowSeconds: historySeconds}
 	wg.Go(func() { incidents = s.incidentList(ctx, namespace, whole) })
-	r, err := s.Query(ctx, namespace, spec)
+	r, err := s.ask(ctx, namespace, question{v1alpha1.QueryPeriod, request})
 
 	wg.Wait()
 	if err != nil {
@@ -30,7 +30,7 @@ func (s Service) Period(
 	return *r, incidents, nil
 }
 
-func (s Service) incidentList(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) []query.Instance {
+func (s Service) incidentList(ctx context.Context, namespace string, spec question) []query.Instance {
 	spec.Type = v1alpha1.QueryIncidents
 	r, err := s.query(ctx, namespace, spec, true)
 	if err != nil {

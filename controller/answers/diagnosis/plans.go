@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -11,20 +10,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
 
 // maxPeers limits the shards that are asked for a plan to compare.
 const maxPeers = 2
-
-func checkPlanQuery(spec v1alpha1.DiagnosticQuerySpec) error {
-	if spec.Type == v1alpha1.QueryPlan && (spec.Pod == "" || !agentpb.IsStatement(spec.Digest)) {
-		return errors.New("a query of type Plan requires spec.pod, and the 16 hexadecimal digits of spec.digest")
-	}
-	return nil
-}
 
 func (s Service) plan(ctx context.Context, x inventory.Server, p period, digest string, refresh bool) (*agentpb.QueryPlanReply, error) {
 	return s.Agents.QueryPlan(ctx, x.Pod.Spec.NodeName, &agentpb.QueryPlanRequest{

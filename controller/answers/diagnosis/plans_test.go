@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -33,16 +34,16 @@ func TestAPlanIsComparedWithThatOfAnotherShard(t *testing.T) {
 	s := Service{shardedInventory(a), slowStatement{a}}
 	const difference = "pg-0 of shard s0 has another plan: Index Scan on t, instead of Seq Scan on t"
 
-	reply, err := s.Query(t.Context(), "db", spec{Type: v1alpha1.QueryDiagnose, Pod: "pg-7"})
+	reply, err := s.ask(t.Context(), "db", spec{Type: v1alpha1.QueryDiagnose, Pod: "pg-7"})
 	require.NoError(t, err)
 	require.Equal(t, []string{difference}, reply.Instances[0].Diagnosis.Value.GetExplain().GetFindings()[0].GetEvidence())
 
 	for pod, want := range map[string]string{"pg-7": difference, "pg-1": "pg-10 of shard s5 has the same plan"} {
-		reply, err = s.Query(t.Context(), "db", spec{Type: v1alpha1.QueryPlan, Pod: pod, Digest: plannedDigest})
+		reply, err = s.Plan(t.Context(), "db", query.PlanRequest{Pod: pod, Digest: plannedDigest})
 		require.NoError(t, err)
 		in := reply.Instances[0]
 		require.Equal(t, want, in.PeerPlan.Comparison(in.Plan.Value.GetPlans()[0]))
 	}
-	_, err = s.Query(t.Context(), "db", spec{Type: v1alpha1.QueryPlan, Pod: "pg-7", Digest: "select 1"})
+	_, err = s.Plan(t.Context(), "db", query.PlanRequest{Pod: "pg-7", Digest: "select 1"})
 	require.ErrorContains(t, err, "hexadecimal")
 }

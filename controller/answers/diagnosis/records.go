@@ -47,8 +47,8 @@ type found struct {
 	errs    []error
 }
 
-// HandleRecords is Records as a responder.Handler. It packs the later pages of an export.
-func (s Service) HandleRecords(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+// RecordsPage is Records with the later pages of an export packed.
+func (s Service) RecordsPage(ctx context.Context, namespace string, spec query.RecordsRequest) (*query.Records, error) {
 	reply, err := s.Records(ctx, namespace, spec)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (s Service) HandleRecords(ctx context.Context, namespace string, spec v1alp
 }
 
 // Records answers a query of that type.
-func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Records, error) {
+func (s Service) Records(ctx context.Context, namespace string, spec query.RecordsRequest) (*query.Records, error) {
 	filter, err := query.RecordFilter(spec)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,8 @@ func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.Di
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.periodOf(ctx, namespace, spec)
+	asked := question{v1alpha1.QueryRecords, spec.PeriodRequest}
+	p, err := s.periodOf(ctx, namespace, asked)
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +97,8 @@ func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.Di
 		return nil, err
 	}
 	all := recordingServers(current, sight.withUnheardServers(current, former), p)
-	selected := selectServers(slices.Clone(all), spec)
-	if err := checkSelection(len(selected), len(selected), namespace, spec); err != nil {
+	selected := selectServers(slices.Clone(all), spec.Selection)
+	if err := checkSelection(len(selected), len(selected), namespace, asked); err != nil {
 		return nil, err
 	}
 	r := &agentpb.SearchRecordsRequest{
@@ -115,13 +116,13 @@ func (s Service) Records(ctx context.Context, namespace string, spec v1alpha1.Di
 		until = cursor.Until
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 
 	x := recordSearch{agents: s.Agents, period: p, clients: indexClients(pods), cursor: cursor}
 	result := x.search(ctx, selected, between(r, since, until))
 	reply := result.reply(selected, r)
-	reply.From, reply.To, reply.MissingNodes = since, until, s.missingNodes(spec, selected, pods)
+	reply.From, reply.To, reply.MissingNodes = since, until, s.missingNodes(spec.Selection, selected, pods)
 	if cursor == nil && wanted.Execution == nil {
 		sight.addBlindSpots(ctx, reply, selected, filter)
 	}

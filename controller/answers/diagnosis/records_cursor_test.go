@@ -50,11 +50,11 @@ func TestPagesOfSeveralMembersHaveEachRecordOnce(t *testing.T) {
 				}
 			}
 
-			ask := func(_ context.Context, q spec) (*query.Records, error) {
+			ask := func(_ context.Context, q query.RecordsRequest) (*query.Records, error) {
 				q.Records.Limit = 400
 				return s.search(t, "", *q.Records), nil
 			}
-			all, err := query.AllRecords(t.Context(), ask, spec{Records: &v1alpha1.RecordSearch{}}, math.MaxInt32)
+			all, err := query.AllRecords(t.Context(), ask, query.RecordsRequest{Records: &v1alpha1.RecordSearch{}}, math.MaxInt32)
 			require.NoError(t, err)
 			require.EqualValues(t, len(want), all.Matched)
 			require.True(t, slices.IsSortedFunc(all.Records, func(a, b query.Record) int { return b.End().Compare(a.End()) }))

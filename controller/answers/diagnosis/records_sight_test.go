@@ -12,7 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 )
@@ -74,7 +74,7 @@ func TestASearchIsIncompleteOnlyIfALostNodeMayHaveHadThePod(t *testing.T) {
 		agents := &withLostNode{reason: c.reason, rosters: c.rosters, created: c.pod}
 		service := Service{Inventory: inventory.New(client, agents, inventory.AgentLocation{}), Agents: agents}
 
-		reply, err := service.Records(t.Context(), "db", spec{Type: v1alpha1.QueryRecords, Pod: "pg-0", WindowSeconds: 3600})
+		reply, err := service.Records(t.Context(), "db", query.RecordsRequest{Pod: "pg-0", WindowSeconds: 3600})
 		require.NoError(t, err, name)
 
 		v := reply.Verdict()

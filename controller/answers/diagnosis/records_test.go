@@ -118,9 +118,9 @@ func (s *stores) search(t *testing.T, podName string, search v1alpha1.RecordSear
 		objects = append(objects, p)
 	}
 	service := Service{inventory.New(fixture.Client(objects...), s, inventory.AgentLocation{}), s}
-	reply, err := service.HandleRecords(t.Context(), "db", spec{Type: v1alpha1.QueryRecords, Pod: podName, Records: &search})
+	reply, err := service.RecordsPage(t.Context(), "db", query.RecordsRequest{Pod: podName, Records: &search})
 	require.NoError(t, err)
-	return reply.(*query.Records)
+	return reply
 }
 
 func describePath(p *query.Path) string {

@@ -28,12 +28,8 @@ import (
 // These limit the memory for one reply. Counters are much larger than findings.
 const maxServers, maxTopServers = 512, 64
 
-const (
-	// maxFetches limits the requests to agents that one query has in progress.
-	maxFetches = 64
-	// queryTime is less than a client waits for a query.
-	queryTime = 25 * time.Second
-)
+// maxFetches limits the requests to agents that one query has in progress.
+const maxFetches = 64
 
 // ErrNoInstance means that a query selects nothing.
 var ErrNoInstance = errors.New("no database instance is known")
@@ -55,20 +51,7 @@ type Service struct {
 	Agents    Agents
 }
 
-// Handle is Query as a responder.Handler.
-func (s Service) Handle(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	return s.Query(ctx, namespace, spec)
-}
-
-// Query returns an entry for each selected server, also if its agent does not respond.
-func (s Service) Query(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Reply, error) {
-	if err := checkPlanQuery(spec); err != nil {
-		return nil, err
-	}
-	return s.query(ctx, namespace, spec, spec.Type == v1alpha1.QueryPeriod)
-}
-
-func (s Service) query(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec, detail bool) (*query.Reply, error) {
+func (s Service) query(ctx context.Context, namespace string, spec question, detail bool) (*query.Reply, error) {
 	all, pods, err := s.Inventory.Servers(ctx, namespace)
 	if err != nil {
 		return nil, err
@@ -88,14 +71,14 @@ func (s Service) query(ctx context.Context, namespace string, spec v1alpha1.Diag
 	if err != nil {
 		return nil, err
 	}
-	selected := selectServers(slices.Concat(all, former), spec)
+	selected := selectServers(slices.Concat(all, former), spec.Selection)
 	summed := p.summedDatabases(all, selected, spec)
 	listed := listedServers(selected, summed, spec)
 	if err := checkSelection(len(selected), len(listed), namespace, spec); err != nil {
 		return nil, err
 	}
 	reply := &query.Reply{Instances: s.fetchAll(ctx, listed, spec, p)}
-	reply.MissingNodes = s.missingNodes(spec, selected, pods)
+	reply.MissingNodes = s.missingNodes(spec.Selection, selected, pods)
 	s.comparePlans(ctx, all, p, reply)
 	if spec.Type == v1alpha1.QueryPlan {
 		return reply, nil
@@ -121,10 +104,10 @@ func (s Service) query(ctx context.Context, namespace string, spec v1alpha1.Diag
 
 // fetchAll omits a node that has no history of the period, if another node has that of the same pod.
 func (s Service) fetchAll(
-	ctx context.Context, servers []inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period,
+	ctx context.Context, servers []inventory.Server, spec question, p period,
 ) (all []query.Instance) {
 	results, errs := make([]query.Instance, len(servers)), make([]error, len(servers))
-	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 
 	var allowance kube.Allowance
@@ -164,7 +147,7 @@ func (s Service) fetchAll(
 }
 
 // selectServers also takes the name of a database for that of a policy, because a database can need several.
-func selectServers(all []inventory.Server, spec v1alpha1.DiagnosticQuerySpec) []inventory.Server {
+func selectServers(all []inventory.Server, spec query.Selection) []inventory.Server {
 	if spec.Database != "" {
 		all = membersOf(all, spec.Database)
 	}
@@ -173,7 +156,7 @@ func selectServers(all []inventory.Server, spec v1alpha1.DiagnosticQuerySpec) []
 	})
 }
 
-func checkSelection(selected, listed int, namespace string, spec v1alpha1.DiagnosticQuerySpec) error {
+func checkSelection(selected, listed int, namespace string, spec question) error {
 	scope, limit := fmt.Sprintf("namespace %q", namespace), maxServers
 	if spec.Database != "" {
 		scope = fmt.Sprintf("database %q of %s", spec.Database, scope)
@@ -196,13 +179,13 @@ func checkSelection(selected, listed int, namespace string, spec v1alpha1.Diagno
 	return nil
 }
 
-func window(spec v1alpha1.DiagnosticQuerySpec) time.Duration {
+func window(spec question) time.Duration {
 	return cmp.Or(time.Duration(spec.WindowSeconds)*time.Second, explain.DefaultSince)
 }
 
 // fetch fills in what it gets, even if it returns an error.
 func (s Service) fetch(
-	ctx context.Context, x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period, out *query.Instance,
+	ctx context.Context, x inventory.Server, spec question, p period, out *query.Instance,
 ) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
@@ -239,7 +222,7 @@ func (s Service) fetch(
 	return err
 }
 
-func diagnoseRequest(x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period) *agentpb.DiagnoseRequest {
+func diagnoseRequest(x inventory.Server, spec question, p period) *agentpb.DiagnoseRequest {
 	r := &agentpb.DiagnoseRequest{
 		Namespace: x.Pod.Namespace, Pod: x.Pod.Name, Instance: x.Instance.GetId(),
 		Since: durationpb.New(window(spec)), Counters: spec.Type == v1alpha1.QueryTop,

@@ -10,7 +10,7 @@ import (
 // addOutgrown adds a notice for each server whose pod has the memory that it uses, but whose template does not. The
 // agent reports one whose pod lacks it too.
 func (s Service) addOutgrown(ctx context.Context, namespace string, listed []inventory.Server, reply *query.Reply) {
-	ctx, cancel := context.WithTimeout(ctx, queryTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 
 	found, err := s.Inventory.Outgrown(ctx, namespace, listed)

@@ -11,7 +11,7 @@ import (
 // terminationOf returns the last exit of a server's container if that was in the period, or if the container has been
 // down since. If the container is unknown, it takes the pod's latest exit. It omits the termination message, which can
 // be a part of the log.
-func terminationOf(x inventory.Server, spec v1alpha1.DiagnosticQuerySpec, p period) (last *query.Termination) {
+func terminationOf(x inventory.Server, spec question, p period) (last *query.Termination) {
 	container := cmp.Or(x.Instance.GetContainer(), x.Container)
 	wanted := spec.Type == v1alpha1.QueryDiagnose || spec.Type == v1alpha1.QueryPeriod
 	for _, c := range x.Pod.Status.ContainerStatuses {

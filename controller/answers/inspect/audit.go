@@ -28,8 +28,6 @@ const (
 	// The databases that are audited concurrently have up to maxMembers, which limits the memory for the agents'
 	// replies. Each counts as at least minMembers.
 	maxMembers, minMembers = 512, 8
-	// auditTime is less than a client waits for a query.
-	auditTime = 25 * time.Second
 )
 
 // Agents asks the node agents for the results of their rules.
@@ -53,7 +51,7 @@ type Auditor struct {
 // audit is one request.
 type audit struct {
 	*Auditor
-	spec v1alpha1.DiagnosticQuerySpec
+	spec query.AuditRequest
 	// created is that of the namespace, and zero for the fleet.
 	created time.Time
 	backups *operated.Backups
@@ -67,13 +65,8 @@ type reading struct {
 	running         bool
 }
 
-// Answer is Audit as a responder.Handler.
-func (a *Auditor) Answer(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	return a.Audit(ctx, namespace, spec)
-}
-
 // Audit inspects the clusters of a namespace. An empty one selects all, and then no account, table or statement is named.
-func (a *Auditor) Audit(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.Inspection, error) {
+func (a *Auditor) Audit(ctx context.Context, namespace string, spec query.AuditRequest) (*query.Inspection, error) {
 	name := cmp.Or(spec.Database, spec.Policy)
 	whole := map[databaseKey][]*cluster{}
 	out, clusters, err := a.Inspector.collect(ctx, namespace, "", func(c *cluster) bool {
@@ -108,7 +101,7 @@ func (a *Auditor) Audit(ctx context.Context, namespace string, spec v1alpha1.Dia
 			byDatabase[key] = append(byDatabase[key], i)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, auditTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 	databases := slices.Collect(maps.Values(byDatabase))
 	slots := semaphore.NewWeighted(maxMembers)

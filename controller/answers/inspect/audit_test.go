@@ -77,7 +77,7 @@ func auditor(a agents) (*world, *Auditor) {
 }
 
 func audited(t *testing.T, a *Auditor, namespace string) *query.Audit {
-	out, err := a.Audit(t.Context(), namespace, v1alpha1.DiagnosticQuerySpec{Refresh: true})
+	out, err := a.Audit(t.Context(), namespace, query.AuditRequest{Refresh: true})
 	require.NoError(t, err)
 	require.Equal(t, 100, out.Clusters[0].Score, "an audit leaves the released score alone")
 	return out.Clusters[0].Audit

@@ -8,7 +8,6 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const maxTransitions, keepTransitions = 32, 100 * day
@@ -31,7 +30,7 @@ type clusterLog struct {
 // update returns the changes that a query selects, and the time since which they are listed. Results count only if
 // they are final. read is when the servers were read.
 func (t *transitions) update(
-	key string, checks []query.AuditCheck, spec v1alpha1.DiagnosticQuerySpec, final bool, read, now time.Time,
+	key string, checks []query.AuditCheck, spec query.AuditRequest, final bool, read, now time.Time,
 ) (since time.Time, changes []query.AuditChange) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -69,13 +69,8 @@ func (a *Auditor) databasesWith(ctx context.Context, namespace string, wanted fu
 	return all, nil
 }
 
-// AnswerIndexes is IndexPlans as a responder.Handler.
-func (a *Auditor) AnswerIndexes(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	return a.IndexPlans(ctx, namespace, spec)
-}
-
 // IndexPlans returns the plans of a namespace's databases, or of the one that spec names. A policy selects its whole database.
-func (a *Auditor) IndexPlans(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*query.IndexPlans, error) {
+func (a *Auditor) IndexPlans(ctx context.Context, namespace string, spec query.AuditRequest) (*query.IndexPlans, error) {
 	name := cmp.Or(spec.Database, spec.Policy)
 	databases, err := a.databasesWith(ctx, namespace, func(c *cluster) bool {
 		return name == "" || c.database() == name || spec.Database == "" && c.policy.Name == name
@@ -98,7 +93,7 @@ func (a *Auditor) IndexPlans(ctx context.Context, namespace string, spec v1alpha
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, auditTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 
 	keys := slices.SortedFunc(maps.Keys(databases), func(a, b databaseKey) int {

@@ -14,7 +14,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/sql/indexplan"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // oldWorkloads are those of agents that lack the request.
@@ -52,7 +51,7 @@ func TestTheAuditShowsTheDropsOfThePlan(t *testing.T) {
 	a.Inspector = w.inspector()
 	a.Workloads = oldWorkloads{}
 
-	plans, err := a.IndexPlans(t.Context(), "db", v1alpha1.DiagnosticQuerySpec{})
+	plans, err := a.IndexPlans(t.Context(), "db", query.AuditRequest{})
 	require.NoError(t, err)
 	plan := plans.Databases[0]
 	require.Len(t, plan.Drop, 1)
@@ -63,7 +62,7 @@ func TestTheAuditShowsTheDropsOfThePlan(t *testing.T) {
 	assert.Equal(t, plan.Drop[0].Drop, item.Remedy)
 	assert.Equal(t, "no scan in the 9d observed, on 3 of 3 members; size 1Mi", item.Evidence)
 
-	_, err = a.IndexPlans(t.Context(), "db", v1alpha1.DiagnosticQuerySpec{Policy: "other"})
+	_, err = a.IndexPlans(t.Context(), "db", query.AuditRequest{Policy: "other"})
 	assert.ErrorContains(t, err, `no DatabasePolicy or database "other"`)
 }
 

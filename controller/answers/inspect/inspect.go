@@ -61,12 +61,9 @@ type cluster struct {
 	obstacle string
 }
 
-// Answer serves a query. An empty namespace selects all.
-func (x *Inspector) Answer(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	return x.inspect(ctx, namespace, spec.Policy)
-}
-
-func (x *Inspector) inspect(ctx context.Context, namespace, policy string) (*query.Inspection, error) {
+// Inspect scores the clusters of a policy, or of all. An empty namespace selects all.
+func (x *Inspector) Inspect(ctx context.Context, namespace string, request query.PolicyRequest) (*query.Inspection, error) {
+	policy := request.Policy
 	out, _, err := x.collect(ctx, namespace, policy, func(*cluster) bool { return true })
 	if err == nil && policy != "" && len(out.Clusters) == 0 {
 		return nil, fmt.Errorf("DatabasePolicy %q not found: check the namespace, or omit --policy", policy)

@@ -87,7 +87,7 @@ func (w *world) inspector() *Inspector {
 }
 
 func (w *world) inspect(t *testing.T, namespace string) *query.Inspection {
-	out, err := w.inspector().inspect(t.Context(), namespace, "")
+	out, err := w.inspector().Inspect(t.Context(), namespace, query.PolicyRequest{})
 	require.NoError(t, err)
 	return out
 }
@@ -218,7 +218,7 @@ func TestANamespaceShowsNothingOfOthers(t *testing.T) {
 	require.Equal(t, "secret/pg", all.Clusters[0].Title())
 	require.Zero(t, all.Clusters[0].Score, "a policy without pods")
 
-	_, err := w.inspector().inspect(t.Context(), "db", "typo")
+	_, err := w.inspector().Inspect(t.Context(), "db", query.PolicyRequest{Policy: "typo"})
 	require.ErrorContains(t, err, `"typo" not found`)
 }
 

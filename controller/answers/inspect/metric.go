@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // startDelay lets a new leader connect to the agents. Without their measurements, every score would drop.
@@ -29,7 +31,7 @@ func (x *Inspector) Export(ctx context.Context) {
 
 func (x *Inspector) refresh(ctx context.Context) {
 	var scores []prometheus.Metric
-	if all, err := x.inspect(ctx, "", ""); err == nil { // the cache fails only during a shutdown
+	if all, err := x.Inspect(ctx, "", query.PolicyRequest{}); err == nil { // the cache fails only during a shutdown
 		for _, c := range all.Clusters {
 			scores = append(scores,
 				prometheus.MustNewConstMetric(scoreDesc, prometheus.GaugeValue, float64(c.Score), c.Namespace, c.Policy, c.Name))

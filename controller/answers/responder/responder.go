@@ -35,14 +35,10 @@ const (
 	namespaceSlots, typeSlots = 6, 4
 )
 
-// Handler returns the reply for a user with access to the namespace, or to all if that is empty. The user also sees
-// the error, which is not encrypted.
-type Handler func(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error)
-
 // Responder answers queries.
 type Responder struct {
-	Client   client.WithWatch
-	Handlers map[v1alpha1.QueryType]Handler
+	Client  client.WithWatch
+	Answers query.Client
 	// Namespace is the controller's own.
 	Namespace string
 	Log       *slog.Logger
@@ -156,23 +152,22 @@ func (r *Responder) reply(ctx context.Context, q *v1alpha1.DiagnosticQuery) (sea
 			err = errors.New("internal error: see the controller's log")
 		}
 	}()
-	handle, namespace := r.Handlers[q.Spec.Type], q.Namespace
-	switch {
-	case q.Generation > 1: // only permission to create grants access
+
+	if q.Generation > 1 { // only permission to create grants access
 		return nil, errors.New("the query was changed after its creation: create a new one")
-	case handle == nil:
-		return nil, fmt.Errorf("the controller does not support queries of type %q: upgrade it", q.Spec.Type)
-	case q.Spec.AllNamespaces && (!q.Spec.Type.CoversFleet() || namespace != r.Namespace):
-		return nil, errors.New("spec.allNamespaces is accepted only for Inspect, Audit, Fleet, Capacity, Loss and Nodes, " +
-			"and only in the controller's namespace")
-	case q.Spec.AllNamespaces:
-		namespace = ""
 	}
-	reply, err := handle(ctx, namespace, q.Spec)
+
+	call, err := query.CallOf(q, r.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	return query.Seal(q.Spec.PublicKey, reply)
+
+	err = r.Answers.Send(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+
+	return query.Seal(q.Spec.PublicKey, call.Reply)
 }
 
 // sleep returns false if ctx ends first.

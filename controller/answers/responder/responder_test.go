@@ -3,8 +3,10 @@ package responder
 import (
 	"context"
 	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"log/slog"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -20,13 +22,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 type spec = v1alpha1.DiagnosticQuerySpec
 
+// handle puts its data into a field that the replies of Top and Inspect share.
 func handle(ctx context.Context, namespace string, s spec) (any, error) {
-	switch s.Pod {
+	data := "data of " + namespace
+
+	switch s.Policy {
 	case "missing":
 		return nil, errors.New("no such pod")
 	case "bug":
@@ -34,15 +40,30 @@ func handle(ctx context.Context, namespace string, s spec) (any, error) {
 	case "hung":
 		<-ctx.Done()
 	case "large":
-		b := make([]byte, 500<<10)
-		rand.Read(b)
-		return b, nil
+		data = incompressible(500 << 10)
 	case "huge":
-		b := make([]byte, 1<<20)
-		rand.Read(b)
-		return b, nil
+		data = incompressible(1 << 20)
 	}
-	return "data of " + namespace, nil
+	return &query.Reply{MissingNodes: []string{data}}, nil
+}
+
+func incompressible(bytes int) string {
+	b := make([]byte, bytes)
+	rand.Read(b)
+	return base64.StdEncoding.EncodeToString(b)
+}
+
+// send creates a query with exactly this spec, and returns the data of handle.
+func send(ctx context.Context, c client.Client, namespace string, s spec) (string, error) {
+	var reply query.Reply
+
+	err := query.Remote{Kube: c}.Send(ctx, query.Call{Type: s.Type, Namespace: namespace, Request: s, Reply: &reply})
+	return strings.Join(reply.MissingNodes, ""), err
+}
+
+func sendError(ctx context.Context, c client.Client, namespace string, s spec) error {
+	_, err := send(ctx, c, namespace, s)
+	return err
 }
 
 // withResponder runs a test on a simulated clock. The first watch fails, as it does without the CRD.
@@ -64,7 +85,7 @@ func withResponder(t *testing.T, test func(*testing.T, client.Client)) {
 			}}).Build()
 		r := Responder{
 			Client: c, Namespace: "system", Log: slog.New(slog.DiscardHandler),
-			Handlers: map[v1alpha1.QueryType]Handler{v1alpha1.QueryTop: handle, v1alpha1.QueryInspect: handle},
+			Answers: querytest.Func(handle),
 		}
 		go r.Run(t.Context())
 		time.Sleep(2 * retryInterval)
@@ -88,15 +109,14 @@ func TestRepliesAndErrors(t *testing.T) {
 			{"shop", spec{Type: "Top"}, "data of shop", ""},
 			{"system", spec{Type: "Inspect", AllNamespaces: true}, "data of ", ""},
 			{"shop", spec{Type: "Inspect", AllNamespaces: true}, "", "only in the controller's namespace"},
-			{"system", spec{Type: "Top", AllNamespaces: true}, "", "only for Inspect"},
 			{"shop", spec{Type: "Newer"}, "", "upgrade it"},
-			{"shop", spec{Type: "Top", Pod: "missing"}, "", "no such pod"},
-			{"shop", spec{Type: "Top", Pod: "bug"}, "", "internal error"},
-			{"shop", spec{Type: "Top", Pod: "huge"}, "", "select one namespace, policy or pod"},
-			{"shop", spec{Type: "Top", Pod: "hung"}, "", "the controller did not reply"},
+			{"shop", spec{Type: "Top", Policy: "missing"}, "", "no such pod"},
+			{"shop", spec{Type: "Top", Policy: "bug"}, "", "internal error"},
+			{"shop", spec{Type: "Top", Policy: "huge"}, "", "select one namespace, policy or pod"},
+			{"shop", spec{Type: "Top", Policy: "hung"}, "", "the controller did not reply"},
 		} {
-			var reply string
-			if err := query.Do(t.Context(), c, x.namespace, x.spec, &reply); x.err == "" {
+			reply, err := send(t.Context(), c, x.namespace, x.spec)
+			if x.err == "" {
 				require.NoError(t, err)
 			} else {
 				require.ErrorContains(t, err, x.err)
@@ -125,12 +145,12 @@ func TestABusyNamespaceDoesNotDelayAnother(t *testing.T) {
 	withResponder(t, func(t *testing.T, c client.Client) {
 		for range 3 * maxHandlers {
 			require.NoError(t, c.Create(t.Context(), &v1alpha1.DiagnosticQuery{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "busy", GenerateName: "q-"}, Spec: spec{Type: "Top", Pod: "hung"},
+				ObjectMeta: metav1.ObjectMeta{Namespace: "busy", GenerateName: "q-"}, Spec: spec{Type: "Top", Policy: "hung"},
 			}))
 		}
 		synctest.Wait()
 		start := time.Now()
-		require.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top"}, new(string)))
+		require.NoError(t, sendError(t.Context(), c, "shop", spec{Type: "Top"}))
 		require.Less(t, time.Since(start), 100*time.Millisecond)
 	})
 }
@@ -139,13 +159,13 @@ func TestLongQueriesDoNotDelayThoseOfAnotherType(t *testing.T) {
 	withResponder(t, func(t *testing.T, c client.Client) {
 		for range 3 * maxHandlers {
 			require.NoError(t, c.Create(t.Context(), &v1alpha1.DiagnosticQuery{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", GenerateName: "q-"}, Spec: spec{Type: "Inspect", Pod: "hung"},
+				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", GenerateName: "q-"}, Spec: spec{Type: "Inspect", Policy: "hung"},
 			}))
 		}
 		synctest.Wait()
 
 		start := time.Now()
-		require.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top"}, new(string)))
+		require.NoError(t, sendError(t.Context(), c, "shop", spec{Type: "Top"}))
 		require.Less(t, time.Since(start), 100*time.Millisecond)
 	})
 }
@@ -158,7 +178,7 @@ func TestLargeRepliesAreLimitedAndDoNotDelaySmallOnes(t *testing.T) {
 		go func() {
 			start := time.Now()
 			for range replies {
-				assert.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top", Pod: "large"}, new([]byte)))
+				assert.NoError(t, sendError(t.Context(), c, "shop", spec{Type: "Top", Policy: "large"}))
 			}
 			exported <- time.Since(start)
 		}()
@@ -169,7 +189,7 @@ func TestLargeRepliesAreLimitedAndDoNotDelaySmallOnes(t *testing.T) {
 		start := time.Now()
 		var users sync.WaitGroup
 		for range 10 {
-			users.Go(func() { assert.NoError(t, query.Do(t.Context(), c, "shop", spec{Type: "Top"}, new(string))) })
+			users.Go(func() { assert.NoError(t, sendError(t.Context(), c, "shop", spec{Type: "Top"})) })
 		}
 		users.Wait()
 

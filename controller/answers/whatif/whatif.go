@@ -12,7 +12,6 @@ import (
 
 	"github.com/mooring-dev/mooring/controller/answers/loss"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
@@ -27,8 +26,8 @@ type Service struct {
 	Resizes  *resize.Reconciler
 }
 
-// AnswerLoss serves a query of type Loss. An empty namespace selects all.
-func (s *Service) AnswerLoss(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+// Loss predicts what survives the loss of nodes. An empty namespace selects all.
+func (s *Service) Loss(ctx context.Context, namespace string, spec query.LossRequest) (*query.Losses, error) {
 	snapshot, err := s.read(ctx, spec.Pool)
 	if err != nil {
 		return nil, err
@@ -36,10 +35,10 @@ func (s *Service) AnswerLoss(ctx context.Context, namespace string, spec v1alpha
 	return loss.NewModel(snapshot, namespace).Answer(ctx, spec.Without, spec.Pool)
 }
 
-// AnswerFit serves a query of type Fit.
-func (s *Service) AnswerFit(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	if namespace == "" || spec.Fit == nil || (spec.Pod == "") == (spec.Fit.Workloads == "") {
-		return nil, errors.New("a query of type Fit needs a namespace, spec.fit, and either a pod or workloads")
+// Fit finds the nodes for a pod or for new workloads.
+func (s *Service) Fit(ctx context.Context, namespace string, spec query.FitRequest) (*query.Fit, error) {
+	if spec.Fit == nil || (spec.Pod == "") == (spec.Fit.Workloads == "") {
+		return nil, errors.New("a query of type Fit needs spec.fit, and either a pod or workloads")
 	}
 	snapshot, err := s.read(ctx, spec.Pool)
 	if err != nil {

@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -36,8 +37,24 @@ type ReplyError string
 
 func (e ReplyError) Error() string { return string(e) }
 
-// Do sends a query and decodes the JSON of its reply. It waits 30 seconds if ctx has no deadline.
-func Do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
+// Remote is the Client that creates DiagnosticQueries.
+type Remote struct {
+	Kube client.Client
+	// ControllerNamespace is where the queries about all namespaces belong.
+	ControllerNamespace string
+}
+
+// Send decodes the JSON of the reply. It waits 30 seconds if ctx has no deadline.
+func (r Remote) Send(ctx context.Context, call Call) error {
+	spec, err := call.Spec()
+	if err != nil {
+		return err
+	}
+
+	return do(ctx, r.Kube, cmp.Or(call.Namespace, r.ControllerNamespace), spec, call.Reply)
+}
+
+func do(ctx context.Context, c client.Client, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
 	if _, bounded := ctx.Deadline(); !bounded {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, defaultTimeout)

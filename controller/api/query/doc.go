@@ -1,4 +1,5 @@
-// Package query is the protocol with which the kubectl plugin requests live data from the controller.
+// Package query has the questions that the kubectl plugin and the pages can ask the controller, and their replies.
+// Start with the table in kinds.go.
 //
 // The plugin creates a DiagnosticQuery, and the leader writes the reply to its status. The API server thus
 // authenticates, authorizes and audits each request, for every kind of login, and needs no route to the controller.

@@ -218,7 +218,7 @@ func someOf(names []string) string {
 }
 
 // RecordFilter converts and validates the search of a query.
-func RecordFilter(spec v1alpha1.DiagnosticQuerySpec) (*agentpb.RecordFilter, error) {
+func RecordFilter(spec RecordsRequest) (*agentpb.RecordFilter, error) {
 	s := cmp.Or(spec.Records, &v1alpha1.RecordSearch{})
 	f := &agentpb.RecordFilter{
 		Kinds: s.Kinds, MinDuration: durationpb.New(time.Duration(s.MinMicroseconds) * time.Microsecond), Digest: spec.Digest,

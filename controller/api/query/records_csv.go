@@ -16,7 +16,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/units"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 var recordColumns = []string{
@@ -30,7 +29,7 @@ var groupColumns = []string{"count", "failed", "totalSeconds", "longestSeconds",
 // ExportCSV writes up to limit records or groups of a search as they arrive. The last rows have only the column "note",
 // which says what is missing. It calls progress after each page, and returns the result of EachPage.
 func ExportCSV(
-	ctx context.Context, w io.Writer, ask RecordSource, spec v1alpha1.DiagnosticQuerySpec, limit int, progress func(written, total int),
+	ctx context.Context, w io.Writer, ask RecordSource, spec RecordsRequest, limit int, progress func(written, total int),
 ) (*Records, error) {
 	file := csvFile{writer: csv.NewWriter(w)}
 

@@ -12,18 +12,18 @@ import (
 const MaxExported = 100_000
 
 // RecordSource answers one query of type Records.
-type RecordSource func(context.Context, v1alpha1.DiagnosticQuerySpec) (*Records, error)
+type RecordSource func(context.Context, RecordsRequest) (*Records, error)
 
 // EachPage passes the pages of a search to visit, up to limit records in all. It requests a page while visit handles
 // the previous one. The result has the count and what any page lacks, but no records.
-func EachPage(ctx context.Context, ask RecordSource, spec v1alpha1.DiagnosticQuerySpec, limit int, visit func(*Records) error) (*Records, error) {
+func EachPage(ctx context.Context, ask RecordSource, spec RecordsRequest, limit int, visit func(*Records) error) (*Records, error) {
 	var summary *Records
 
 	pages := make(chan *Records)
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		defer close(pages)
-		return fetchPages(ctx, ask, *spec.DeepCopy(), limit, pages)
+		return fetchPages(ctx, ask, spec.Clone(), limit, pages)
 	})
 	group.Go(func() error {
 		for page := range pages {
@@ -57,7 +57,7 @@ func EachPage(ctx context.Context, ask RecordSource, spec v1alpha1.DiagnosticQue
 	return summary, nil
 }
 
-func fetchPages(ctx context.Context, ask RecordSource, spec v1alpha1.DiagnosticQuerySpec, limit int, pages chan<- *Records) error {
+func fetchPages(ctx context.Context, ask RecordSource, spec RecordsRequest, limit int, pages chan<- *Records) error {
 	for {
 		spec.Records.Limit = int32(min(limit, v1alpha1.MaxRecords))
 
@@ -85,7 +85,7 @@ func fetchPages(ctx context.Context, ask RecordSource, spec v1alpha1.DiagnosticQ
 }
 
 // AllRecords returns a search in one reply, with up to limit records.
-func AllRecords(ctx context.Context, ask RecordSource, spec v1alpha1.DiagnosticQuerySpec, limit int) (*Records, error) {
+func AllRecords(ctx context.Context, ask RecordSource, spec RecordsRequest, limit int) (*Records, error) {
 	var records []Record
 
 	all, err := EachPage(ctx, ask, spec, limit, func(page *Records) error {

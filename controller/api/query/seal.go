@@ -28,7 +28,8 @@ func Seal(publicKey []byte, reply any) ([]byte, error) {
 	}
 
 	level := gzip.DefaultCompression
-	if page, ok := reply.(*Records); ok && page.Packed != nil { // only its base64 is left to compress
+	page, isRecords := reply.(**Records)
+	if isRecords && (*page).Packed != nil { // only its base64 is left to compress
 		level = gzip.HuffmanOnly
 	}
 

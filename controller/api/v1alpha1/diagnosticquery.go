@@ -47,15 +47,6 @@ const (
 	QueryNodes QueryType = "Nodes"
 )
 
-// CoversFleet reports whether a query can be for all namespaces. Its reply then has no texts, users or clients.
-func (t QueryType) CoversFleet() bool {
-	switch t {
-	case QueryInspect, QueryAudit, QueryFleet, QueryCapacity, QueryLoss, QueryNodes, QueryNUMA:
-		return true
-	}
-	return false
-}
-
 // DiagnosticQuery is a short-lived request of kubectl mooring for live data about the databases in its namespace.
 //
 // +kubebuilder:object:root=true

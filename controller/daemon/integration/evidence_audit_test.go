@@ -21,7 +21,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/catalog"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/inspect"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -185,9 +187,9 @@ func newAuditedServers(t *testing.T, engine state.Engine) *auditedServers {
 	a.cluster = a.create("Cluster", "{spec: {plugins: [{name: barman-cloud, isWALArchiver: true}]}}")
 	a.backup = a.create("Backup", fmt.Sprintf("{spec: {cluster: {name: orders}}, status: {phase: completed, stoppedAt: %q}}", w.clock.Format(time.RFC3339)))
 
-	auditor := &inspect.Auditor{Inspector: w.r.Inspector, Agents: a, Kube: w.r.Kube, Versions: w.r.Kube.RESTMapping}
-	w.r.Queries[v1alpha1.QueryAudit] = auditor.Answer
-	w.r.Queries[v1alpha1.QueryIndexes] = auditor.AnswerIndexes
+	auditor := &inspect.Auditor{Inspector: w.r.answers.Inspector, Agents: a, Kube: w.r.Kube, Versions: w.r.Kube.RESTMapping}
+	answers.Bind(w.r.answers.Table, query.KindAudit, auditor.Audit)
+	answers.Bind(w.r.answers.Table, query.KindIndexes, auditor.IndexPlans)
 	return a
 }
 

@@ -16,10 +16,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
+	"github.com/mooring-dev/mooring/controller/answers/overview"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
-	"github.com/mooring-dev/mooring/controller/answers/web/server"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 )
 
@@ -108,29 +109,25 @@ func (a *diagnosingAgents) QueryPlan(_ context.Context, node string, _ *agentpb.
 // diagnosingUser adds the handlers and the pages of the diagnosis.
 func (w *world) diagnosingUser(agents *diagnosingAgents) *user {
 	service := diagnosis.Service{Inventory: w.r.Inventory, Agents: agents}
-	for _, t := range []v1alpha1.QueryType{v1alpha1.QuerySessions, v1alpha1.QueryDiagnose, v1alpha1.QueryIncidents, v1alpha1.QueryPlan} {
-		w.r.Queries[t] = service.Handle
-	}
-
-	reader := server.Reader{
+	reader := overview.Reader{
 		Kube: w.r.Kube, Agents: agents, Inventory: w.r.Inventory, Liveness: w.r.Liveness,
 		Gateways: &diagnosis.GatewayComparer{Service: service},
 	}
-	for _, t := range []v1alpha1.QueryType{v1alpha1.QueryFleet, v1alpha1.QueryNodes, v1alpha1.QueryPeriod, v1alpha1.QueryDatabase} {
-		w.r.Queries[t] = reader.Answer
-	}
+
+	table := w.r.answers.Table
+	answers.Bind(table, query.KindSessions, service.Sessions)
+	answers.Bind(table, query.KindDiagnose, service.Diagnose)
+	answers.Bind(table, query.KindIncidents, service.Incidents)
+	answers.Bind(table, query.KindPlan, service.Plan)
+	answers.Bind(table, query.KindDatabase, service.Database)
+	answers.Bind(table, query.KindFleet, reader.Fleet)
+	answers.Bind(table, query.KindNodes, reader.Nodes)
+	answers.Bind(table, query.KindPeriod, reader.Period)
 
 	u := w.user()
-	u.pages.Fleet = func(ctx context.Context, f *page.Fleet) error {
-		reply, err := u.answer(ctx, "db", v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryFleet})
-		f.Instances, _ = reply.([]page.Instance)
+	u.pages.Fleet = func(ctx context.Context, f *page.Fleet) (err error) {
+		f.Instances, err = query.KindFleet.Ask(ctx, u, "db", query.FleetRequest{})
 		return err
-	}
-	u.pages.Period = func(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
-		spec.Type = v1alpha1.QueryPeriod
-		reply, err := u.answer(ctx, namespace, spec)
-		period, _ := reply.(*page.Period)
-		return period, err
 	}
 	return u
 }

@@ -16,8 +16,9 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/plugintest"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/system"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 )
 
@@ -111,7 +112,7 @@ func incompleteLogin(t *testing.T, random *rand.Rand, healthy bool) situation {
 	if !healthy {
 		agents.lacking = node
 	}
-	w.r.Queries[v1alpha1.QueryLogin] = diagnosis.LoginChecker{Inventory: w.r.Inventory, Agents: agents}.Handle
+	answers.Bind(w.r.answers.Table, query.KindLogin, diagnosis.LoginChecker{Inventory: w.r.Inventory, Agents: agents}.Check)
 
 	return situation{
 		inputs: map[string]func(){

@@ -14,7 +14,9 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -94,7 +96,7 @@ func arrangeAccess(t *testing.T, random *rand.Rand, healthy bool) situation {
 
 	client := &kube.Client{Client: w.kube, Live: w.kube}
 	service := diagnosis.Service{Inventory: inventory.New(client, agents, inventory.AgentLocation{}), Agents: agents}
-	w.r.Queries[v1alpha1.QueryRecords] = service.HandleRecords
+	answers.Bind(w.r.answers.Table, query.KindRecords, service.RecordsPage)
 
 	u := w.user()
 	return situation{

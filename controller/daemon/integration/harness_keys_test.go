@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 )
 
@@ -38,7 +39,11 @@ func (k key) wired() wiring.Key {
 func (k key) object() types.NamespacedName { return k.wired().Object() }
 
 // reconcilers is the controller under test.
-type reconcilers struct{ *wiring.Reconcilers }
+type reconcilers struct {
+	*wiring.Reconcilers
+	// answers has no agents for requests. A test that needs them binds its own handlers.
+	answers *answers.Service
+}
 
 func (r reconcilers) reconcile(ctx context.Context, k key) (time.Duration, error) {
 	return r.Reconcile(ctx, k.wired())

@@ -34,6 +34,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
@@ -155,7 +156,11 @@ func (w *world) fresh(change ...func(*wiring.Dependencies)) {
 	for _, c := range change {
 		c(&d)
 	}
-	w.r = reconcilers{wiring.New(d)}
+	r := wiring.New(d)
+	w.r = reconcilers{r, answers.New(answers.Dependencies{
+		Kube: d.Kube, Statuses: d.Agents, Inventory: r.Inventory, Clusters: r.Clusters, Trends: r.Trends, Liveness: r.Liveness,
+		Resizes: r.Resizes, Experiments: r.Planner, Namespace: "mooring-system", Registry: w.registry, Log: d.Log, Now: d.Now,
+	})}
 }
 
 // series returns the series of a metric with that label value, or the only one if the label is "". It may be nil.

@@ -28,7 +28,7 @@ type user struct {
 	w *world
 	// denied has the namespaces in which the user may not create queries.
 	denied map[string]bool
-	// pages lacks the fleet, the periods and the drills, unless a test sets them.
+	// pages lacks the fleet and the drills, unless a test sets them.
 	pages page.Source
 	// metrics reads those of Mooring's pods.
 	metrics plugin.PodReader
@@ -36,19 +36,17 @@ type user struct {
 
 func (w *world) user() *user {
 	u := &user{WithWatch: w.kube, w: w, denied: map[string]bool{}, metrics: plugintest.MetricsReader{}}
-	u.pages = page.Source{Query: u.answer, Namespace: "db"}
+	u.pages = page.Source{Queries: u, Namespace: "db"}
 	return u
 }
 
-// answer takes "" for all namespaces.
-func (u *user) answer(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	if u.denied[namespace] || namespace == "" && len(u.denied) > 0 {
-		return nil, apierrors.NewForbidden(schema.GroupResource{Resource: "diagnosticqueries"}, "", errors.New("no role"))
+// Send implements query.Client.
+func (u *user) Send(ctx context.Context, call query.Call) error {
+	if u.denied[call.Namespace] || call.Namespace == "" && len(u.denied) > 0 {
+		return apierrors.NewForbidden(schema.GroupResource{Resource: "diagnosticqueries"}, "", errors.New("no role"))
 	}
 
-	handle := u.w.r.Queries[spec.Type]
-	require.NotNil(u.w, handle, "the test must add a handler for %s to Queries", spec.Type)
-	return handle(ctx, namespace, spec)
+	return u.w.r.answers.Send(ctx, call)
 }
 
 // Create answers a query in place of the responder.
@@ -58,12 +56,10 @@ func (u *user) Create(ctx context.Context, o client.Object, opts ...client.Creat
 		return u.WithWatch.Create(ctx, o, opts...)
 	}
 
-	namespace := q.Namespace
-	if q.Spec.AllNamespaces {
-		namespace = ""
-	}
+	call, err := query.CallOf(q, "mooring-system")
+	require.NoError(u.w, err)
 
-	reply, err := u.answer(ctx, namespace, q.Spec)
+	err = u.Send(ctx, call)
 	switch {
 	case apierrors.IsForbidden(err):
 		return err
@@ -72,7 +68,7 @@ func (u *user) Create(ctx context.Context, o client.Object, opts ...client.Creat
 		return nil
 	}
 
-	q.Status.Reply, err = query.Seal(q.Spec.PublicKey, reply)
+	q.Status.Reply, err = query.Seal(q.Spec.PublicKey, call.Reply)
 	return err
 }
 

@@ -83,12 +83,12 @@ func freeDisk(node, size string) string {
 
 func (w *world) askFit(pod string, request v1alpha1.FitRequest) *query.Fit {
 	w.Helper()
-	reply, err := w.r.Queries[v1alpha1.QueryFit](w.Context(), "db", v1alpha1.DiagnosticQuerySpec{
+	reply, err := query.KindFit.Ask(w.Context(), w.r.answers, "db", query.FitRequest{
 		Pod: pod,
 		Fit: &request,
 	})
 	require.NoError(w, err)
-	return reply.(*query.Fit)
+	return reply
 }
 
 // requireNodes matches "VERDICT: REASON" of some nodes with patterns.
@@ -349,8 +349,8 @@ func TestLessMemoryThanAPodUsesDoesNotFit(t *testing.T) {
 	w := newWorld(t)
 	w.agents.nodes["n0"].reply.Instances[0].Resources.MemoryInUseBytes = 512 << 20
 
-	spec := v1alpha1.DiagnosticQuerySpec{Pod: "pg-0", Fit: &v1alpha1.FitRequest{Memory: sizeOf("64Mi")}}
-	_, err := w.r.Queries[v1alpha1.QueryFit](t.Context(), "db", spec)
+	spec := query.FitRequest{Pod: "pg-0", Fit: &v1alpha1.FitRequest{Memory: sizeOf("64Mi")}}
+	_, err := query.KindFit.Ask(t.Context(), w.r.answers, "db", spec)
 	require.ErrorContains(t, err, "uses 512Mi of memory, which is more than 64Mi")
 }
 

@@ -14,9 +14,7 @@ import (
 )
 
 func (w *world) askLoss(namespace, without string) (*query.Losses, error) {
-	reply, err := w.r.Queries[v1alpha1.QueryLoss](w.Context(), namespace, v1alpha1.DiagnosticQuerySpec{Without: without})
-	losses, _ := reply.(*query.Losses)
-	return losses, err
+	return query.KindLoss.Ask(w.Context(), w.r.answers, namespace, query.LossRequest{Without: without})
 }
 
 func (w *world) lose(without string) query.Loss {

@@ -12,11 +12,6 @@ import (
 
 	"github.com/mooring-dev/mooring/controller/admission/celrules"
 	"github.com/mooring-dev/mooring/controller/admission/webhook"
-	"github.com/mooring-dev/mooring/controller/answers/capacity"
-	"github.com/mooring-dev/mooring/controller/answers/inspect"
-	"github.com/mooring-dev/mooring/controller/answers/responder"
-	"github.com/mooring-dev/mooring/controller/answers/whatif"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -78,18 +73,18 @@ type reconcileFunc func(ctx context.Context, name types.NamespacedName) (requeue
 // servers call directly.
 type Reconcilers struct {
 	Dependencies
-	byKind  map[Kind]reconcileFunc
-	Queries map[v1alpha1.QueryType]responder.Handler
+	byKind map[Kind]reconcileFunc
 
 	Metrics     *Metrics
 	Term        *leader.Term
 	Inventory   *inventory.Inventory
 	Clusters    *clusters.Reader
-	Inspector   *inspect.Inspector
 	Trends      *trends.Store
 	Syncer      *policy.Syncer
 	Liveness    *policy.Liveness
+	Planner     *experiment.Planner
 	Experiments *experiment.Reconciler
+	Resizes     *resize.Reconciler
 	Topology    *topology.Publisher
 	Extender    *nodepool.Extender
 	Admission   *webhook.Handler
@@ -106,7 +101,6 @@ type Reconcilers struct {
 // New builds the components in dependency order. Each receives only components that precede it.
 func New(d Dependencies) *Reconcilers {
 	r := &Reconcilers{Dependencies: d, Metrics: newMetrics(d.Registry)}
-	r.Queries = map[v1alpha1.QueryType]responder.Handler{}
 	self := types.NamespacedName{Namespace: d.Place.Namespace, Name: d.Identity}
 
 	r.Term = leader.NewTerm(d.Now)
@@ -127,38 +121,18 @@ func New(d Dependencies) *Reconcilers {
 	reporter := reporting.New(d.Kube, d.Agents, r.Inventory, d.Pages, d.Archive, d.Registry, d.Log, d.Now)
 
 	experimentPlanner := experiment.NewPlanner(d.Kube, d.Agents, r.Inventory, gate, d.Prometheus, d.Now)
-	r.Queries[v1alpha1.QueryTemplates] = experimentPlanner.CheckTemplates
+	r.Planner = experimentPlanner
 	r.Experiments = experiment.NewReconciler(experimentPlanner, gate, reporter, r.Term, requesters, d.Registry, d.Log)
 	workflowPlanner := workflow.NewPlanner(d.Kube, r.Inventory, experimentPlanner, gate)
 	workflows := workflow.NewReconciler(workflowPlanner, reporter, r.Term, requesters, d.Log, d.Now)
 	schedules := schedule.NewReconciler(d.Kube, experimentPlanner, workflowPlanner, reporter, requesters, d.Now)
 	resizes := resize.NewReconciler(d.Kube, d.Agents, r.Inventory, r.Clusters, gate, r.Term, requesters, d.Log, d.Now)
-
-	answers := &whatif.Service{
-		Kube:     d.Kube,
-		Clusters: r.Clusters,
-		Resizes:  resizes,
-	}
-	r.Queries[v1alpha1.QueryFit] = answers.AnswerFit
-	r.Queries[v1alpha1.QueryLoss] = answers.AnswerLoss
-
-	overview := capacity.Service{
-		Clusters:  r.Clusters,
-		Inventory: r.Inventory,
-		Agents:    d.Agents,
-		Trends:    r.Trends,
-		Now:       d.Now,
-	}
-	r.Queries[v1alpha1.QueryCapacity] = overview.Answer
+	r.Resizes = resizes
 
 	orphans := experiment.NewOrphanCollector(d.Kube, d.Agents, d.Log)
 	r.Syncer = policy.NewSyncer(d.Kube, d.Agents, r.Inventory, orphans, r.Term, d.Log, d.Now)
 	r.Liveness = policy.NewLiveness(d.Agents, r.Inventory, d.Now)
 	r.Topology = topology.NewPublisher(d.Kube, d.Agents, r.Inventory, r.Metrics.errors, d.Registry, d.Log, d.Now)
-
-	r.Inspector = &inspect.Inspector{Cache: d.Kube, Agents: d.Agents, Inventory: r.Inventory, Trends: r.Trends, Now: d.Now}
-	r.Queries[v1alpha1.QueryInspect] = r.Inspector.Answer
-	d.Registry.MustRegister(r.Inspector)
 
 	r.Extender = nodepool.NewExtender(nodepool.NewFilter(d.Kube, d.Agents, r.Inventory), d.Registry, d.Log)
 	r.registrar = webhook.NewRegistrar(d.Kube, webhook.Name, self, d.WebhookPort, d.KeyFile, d.Log, d.Now)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"time"
 
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -21,15 +20,11 @@ import (
 	"github.com/mooring-dev/mooring/deploy"
 )
 
-const (
-	// templatesTime is less than a client waits for a query.
-	templatesTime = 25 * time.Second
-	// maxTemplateChecks limits the dry runs that one query has in progress, which mostly go to the same agents.
-	maxTemplateChecks = 4
-)
+// maxTemplateChecks limits the dry runs that one query has in progress, which mostly go to the same agents.
+const maxTemplateChecks = 4
 
 // CheckTemplates answers a query of type Templates, with the checks that a dry run of each template would have.
-func (pl *Planner) CheckTemplates(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+func (pl *Planner) CheckTemplates(ctx context.Context, namespace string, spec query.TemplatesRequest) ([]query.TemplateCheck, error) {
 	_, _, no, err := pl.inventory.AcceptedPolicy(ctx, namespace, spec.Policy)
 	if err != nil {
 		return nil, err
@@ -38,7 +33,7 @@ func (pl *Planner) CheckTemplates(ctx context.Context, namespace string, spec v1
 		return nil, errors.New(no.Message)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, templatesTime)
+	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 	checks := make([]query.TemplateCheck, len(spec.Templates))
 	kube.ParallelizeUpTo(maxTemplateChecks, len(checks), func(i int) {

@@ -94,13 +94,13 @@ func Check(ctx context.Context, c *plugin.Client, s *plugin.Session, policy stri
 }
 
 func checkEntries(ctx context.Context, c *plugin.Client, s *plugin.Session, policy string, entries []Entry) error {
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryTemplates, Policy: policy}
+	spec := query.TemplatesRequest{Policy: policy}
 	for _, entry := range entries {
 		spec.Templates = append(spec.Templates, entry.Name)
 	}
 
-	var checks []query.TemplateCheck
-	if err := c.Query(ctx, s, s.Namespace, spec, &checks); err != nil {
+	checks, err := query.KindTemplates.Ask(ctx, c.Queries(s), s.Namespace, spec)
+	if err != nil {
 		return c.APIError("check the templates", err)
 	}
 

@@ -127,7 +127,7 @@ func (d *demo) awaitBlocker(ctx context.Context) (reply *agentpb.DiagnoseReply, 
 func (d *demo) exportPage(reply *agentpb.DiagnoseReply) error {
 	server := query.Instance{Name: d.Orders.Name}
 	server.Diagnosis.Value = reply
-	period := &page.Period{Instance: page.Instance{Pod: server.Name}, Reply: query.Reply{Instances: []query.Instance{server}}}
+	period := &query.PodPeriod{Instance: query.InstanceState{Pod: server.Name}, Reply: query.Reply{Instances: []query.Instance{server}}}
 	var html bytes.Buffer
 	from, to := reply.GetExplain().GetFrom().AsTime(), reply.GetExplain().GetTo().AsTime()
 	if err := page.Export(&html, from, to, time.Now(), period); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // colored counts the elements of a page whose text, border or background is neither gray nor the blue of links.
@@ -29,8 +30,8 @@ const colored = `String(all("main *:not(svg *, i, .alert)").filter(e => {
 }).length)`
 
 // withPlan gives the statement a plan whose cost is all in one scan.
-func withPlan(operator string, advice ...*agentpb.IndexAdvice) func(*page.Period, *agentpb.DiagnoseReply) {
-	return func(p *page.Period, r *agentpb.DiagnoseReply) {
+func withPlan(operator string, advice ...*agentpb.IndexAdvice) func(*query.PodPeriod, *agentpb.DiagnoseReply) {
+	return func(p *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		r.Explain.Findings = nil
 		root := &agentpb.PlanNode{Operator: operator, Table: "orders", CostShare: 1}
 		p.Instances[0].Plan.Value = &agentpb.QueryPlanReply{Plans: []*agentpb.ExecutionPlan{{Root: root}}, Advice: advice}
@@ -41,7 +42,7 @@ func TestOnlyAProblemHasAColorInABrowser(t *testing.T) {
 	healthy := shop(withPlan("Index Scan"))
 	healthy.Drills = drills(t)
 	healthy.Fleet = func(_ context.Context, f *page.Fleet) error {
-		f.Instances = []page.Instance{{Namespace: "shop", Pod: "a", Database: "d", Health: "ok"}, {Namespace: "shop", Pod: "b", Database: "d"}}
+		f.Instances = []query.InstanceState{{Namespace: "shop", Pod: "a", Database: "d", Health: "ok"}, {Namespace: "shop", Pod: "b", Database: "d"}}
 		return nil
 	}
 	well := serve(t, healthy, noon).url
@@ -64,7 +65,7 @@ func TestOnlyAProblemHasAColorInABrowser(t *testing.T) {
 }
 
 func TestChartsAreInProportionInABrowser(t *testing.T) {
-	source := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	source := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		r.Digests[0].Trend = []float32{4, 4}
 		r.Digests[1].Trend = []float32{0.001, 0.001}
 		for _, step := range r.Steps {
@@ -90,7 +91,7 @@ func TestChartsAreInProportionInABrowser(t *testing.T) {
 
 func TestSQLIsFormattedAndCopiedInABrowser(t *testing.T) {
 	const ddl = `CREATE INDEX CONCURRENTLY "Orders_customer_idx" ON shop.orders (customer, placed);`
-	source := shop(withPlan("Seq Scan", &agentpb.IndexAdvice{Ddl: ddl}), func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	source := shop(withPlan("Seq Scan", &agentpb.IndexAdvice{Ddl: ddl}), func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		r.Digests[0].Text = `select id, "<b>" from orders where customer = ? and placed > ? order by placed`
 	})
 

@@ -6,6 +6,8 @@ import (
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
+
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // bar draws a full-width horizontal bar. Positions on it are fractions of its width.
@@ -24,15 +26,15 @@ func mark(class string, at float64) g.Node {
 	return g.El("line", h.Class(class), g.Attr("x1", percent(at)), g.Attr("x2", percent(at)), g.Attr("y2", "100%"))
 }
 
-// draw renders the committed share of a resource and its thresholds.
-func (l Line) draw() g.Node {
+// commitmentBar renders the committed share of a resource and its thresholds.
+func commitmentBar(l query.Commitment) g.Node {
 	label := fmt.Sprintf("%s committed: %.0f %%", l.What, 100*l.Share)
 	above := ""
 	if l.Level != "" && l.Level != "free" {
 		above = ", above the " + l.Level + " threshold"
 	}
 	class := ""
-	if l.overloaded() {
+	if isOverloaded(l) {
 		class = "bad"
 	}
 	lines := fmt.Sprintf("thresholds at %.0f, %.0f and %.0f %%", 100*l.Blue, 100*l.Yellow, 100*l.Red)
@@ -42,21 +44,21 @@ func (l Line) draw() g.Node {
 	)
 }
 
-// overloaded reports whether instances should be moved off the node. Exceeding the blue threshold is not a
+// isOverloaded reports whether instances should be moved off the node. Exceeding the blue threshold is not a
 // problem: it only blocks new instances.
-func (l Line) overloaded() bool { return l.Level == "yellow" || l.Level == "red" }
+func isOverloaded(l query.Commitment) bool { return l.Level == "yellow" || l.Level == "red" }
 
-// problems describes the node's problems, or returns "" if it has none.
-func (n *Node) problems() string {
+// nodeProblems describes the node's problems, or returns "" if it has none.
+func nodeProblems(n *query.NodeState) string {
 	if n.Trouble != "" {
 		return n.Trouble
 	}
-	if n.poolConflict() != "" {
-		return n.poolConflict()
+	if poolConflict(n) != "" {
+		return poolConflict(n)
 	}
 	var out []string
 	for _, l := range n.Lines {
-		if l.overloaded() {
+		if isOverloaded(l) {
 			out = append(out, l.What+" above the "+l.Level+" threshold")
 		}
 	}

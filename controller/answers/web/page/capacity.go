@@ -11,7 +11,6 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/forecast"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const (
@@ -30,8 +29,7 @@ func (s Source) capacityPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
 	namespace := cmp.Or(f.namespace(), s.Namespace)
 
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryCapacity,
+	spec := query.CapacityRequest{
 		Pool: f.name("pool"),
 	}
 
@@ -44,7 +42,7 @@ func (s Source) capacityPage(ctx context.Context, r request) (Main, error) {
 		return invalidInput(capacityTitle, form), nil
 	}
 
-	result, err := ask[query.Capacity](ctx, s, namespace, spec)
+	result, err := query.KindCapacity.Ask(ctx, s.Queries, namespace, spec)
 	if namespace == "" && errors.Is(err, query.ErrForbidden) {
 		return emptyInput(capacityTitle, form, "You may not see the whole fleet. Choose a namespace."), nil
 	}

@@ -32,10 +32,9 @@ func whatIfLinks(namespace string) g.Node {
 func (s Source) fitPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
 	namespace := cmp.Or(f.namespace(), s.Namespace)
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryFit,
-		Pod:  f.name("pod"),
-		Fit:  readSizes(f),
+	spec := query.FitRequest{
+		Pod: f.name("pod"),
+		Fit: readSizes(f),
 	}
 
 	form := h.Form(h.Class("search"), h.Action(fitPath),
@@ -54,7 +53,7 @@ func (s Source) fitPage(ctx context.Context, r request) (Main, error) {
 		return emptyInput(fitTitle, form, "Name a namespace and a pod. For a new database, run kubectl mooring capacity -f FILE."), nil
 	}
 
-	result, err := ask[query.Fit](ctx, s, namespace, spec)
+	result, err := query.KindFit.Ask(ctx, s.Queries, namespace, spec)
 	if err != nil {
 		return failedInput(fitTitle, form, err), nil
 	}

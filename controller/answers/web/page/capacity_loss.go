@@ -11,7 +11,6 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const (
@@ -27,8 +26,7 @@ func lossAddress(namespace, without string) string {
 func (s Source) lossPage(ctx context.Context, r request) (Main, error) {
 	f := newForm(r.query)
 	namespace := cmp.Or(f.namespace(), s.Namespace)
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type:    v1alpha1.QueryLoss,
+	spec := query.LossRequest{
 		Without: cmp.Or(f.text("without"), query.Each),
 	}
 
@@ -41,7 +39,7 @@ func (s Source) lossPage(ctx context.Context, r request) (Main, error) {
 		return invalidInput(lossTitle, form), nil
 	}
 
-	result, err := ask[query.Losses](ctx, s, namespace, spec)
+	result, err := query.KindLoss.Ask(ctx, s.Queries, namespace, spec)
 	if namespace == "" && errors.Is(err, query.ErrForbidden) {
 		return emptyInput(lossTitle, form, "You may not see the whole fleet. Choose a namespace."), nil
 	}

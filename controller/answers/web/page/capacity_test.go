@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -60,7 +61,7 @@ func TestCapacityPageAsksForItsScopeAndKeepsNamesAsText(t *testing.T) {
 		}},
 	}
 
-	source := Source{Query: func(_ context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	source := Source{Queries: querytest.Func(func(_ context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		if namespace == "" {
 			return nil, query.ErrForbidden
 		}
@@ -69,7 +70,7 @@ func TestCapacityPageAsksForItsScopeAndKeepsNamesAsText(t *testing.T) {
 		require.Equal(t, "fast", spec.Pool)
 
 		return reply, nil
-	}}
+	})}
 
 	render := func(address string) string {
 		u, err := url.Parse(address)

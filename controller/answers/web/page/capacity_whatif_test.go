@@ -10,18 +10,19 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // renderWhatIf returns a page and its query, which is answered with YAML.
 func renderWhatIf[Reply any](t *testing.T, address, answer string) (html string, asked v1alpha1.DiagnosticQuerySpec) {
-	source := Source{Query: func(_ context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	source := Source{Queries: querytest.Func(func(_ context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		require.Equal(t, "shop", namespace)
 		asked = spec
 		reply := new(Reply)
 
 		return reply, yaml.Unmarshal([]byte(answer), reply)
-	}}
+	})}
 
 	u, err := url.Parse(address)
 	require.NoError(t, err)

@@ -11,14 +11,14 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
-	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 func TestComparisonInABrowser(t *testing.T) {
-	source := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	source := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		r.Explain.Changes = []*agentpb.RecordedChange{{Time: timestamppb.New(noon.Add(-10 * time.Minute)), Kind: "restart"}}
 	})
-	source.Query = answering(slowerOrders())
+	source.Queries = besidePeriods(source, answering(slowerOrders()))
 
 	tab := browser.NewTab(t)
 	tab.Open(serve(t, source, noon).url + ordersPath)

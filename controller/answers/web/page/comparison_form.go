@@ -32,7 +32,7 @@ func (s Source) comparisonPage(ctx context.Context, r request) (Main, error) {
 		return invalidInput(title, comparisonForm(f, v)), nil
 	}
 
-	result, err := ask[query.Comparison](ctx, s, v.namespace, spec)
+	result, err := query.KindCompare.Ask(ctx, s.Queries, v.namespace, spec)
 	if err != nil {
 		return failedInput(title, comparisonForm(f, v), err), nil
 	}
@@ -48,11 +48,11 @@ func (s Source) comparisonPage(ctx context.Context, r request) (Main, error) {
 }
 
 // comparisonSpec selects the last recorded change if the form is empty.
-func comparisonSpec(f *form, v view) v1alpha1.DiagnosticQuerySpec {
+func comparisonSpec(f *form, v view) query.CompareRequest {
 	const maxLength = 7 * day
 
 	r := &v1alpha1.ComparisonRequest{Kind: f.text("kind"), Guards: strings.Fields(f.text("guards"))}
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryCompare, Database: v.database, Pod: v.pod, Compare: r}
+	spec := query.CompareRequest{Database: v.database, Pod: v.pod, Compare: r}
 	for _, guard := range r.Guards {
 		if _, err := comparison.ParseGuard(guard); err != nil {
 			f.reject("guards", strings.Replace(err.Error(), "--guard", "limit", 1))

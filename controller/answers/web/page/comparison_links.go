@@ -38,9 +38,8 @@ func (v view) changeTimeCell(at time.Time, kind string) cell {
 // comparedVerdict judges a view against the same time of an earlier day.
 func (s Source) comparedVerdict(ctx context.Context, v view) g.Node {
 	earlier := v.compared()
-	r, err := ask[query.Comparison](ctx, s, v.namespace, v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryCompare,
-		Pod:  v.pod,
+	r, err := query.KindCompare.Ask(ctx, s.Queries, v.namespace, query.CompareRequest{
+		Pod: v.pod,
 		Compare: &v1alpha1.ComparisonRequest{
 			Before: timeRange(earlier.from, earlier.to),
 			After:  timeRange(v.from, v.to),

@@ -76,15 +76,15 @@ func TestAnExportedComparisonHasEveryPart(t *testing.T) {
 
 func TestAChangeMarkLeadsToItsComparison(t *testing.T) {
 	at := noon.Add(-10 * time.Minute)
-	s := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	s := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		r.Explain.Changes = []*agentpb.RecordedChange{{Time: timestamppb.New(at), Kind: "setting", Detail: "work_mem changed"}}
 	})
 
 	var asked v1alpha1.DiagnosticQuerySpec
-	s.Query = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	s.Queries = besidePeriods(s, func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		asked = spec
 		return slowerOrders(), nil
-	}
+	})
 
 	var b strings.Builder
 	m, _ := visit(t, s, ordersPath)
@@ -99,7 +99,7 @@ func TestAChangeMarkLeadsToItsComparison(t *testing.T) {
 }
 
 func TestWrongInputKeepsTheComparisonsForm(t *testing.T) {
-	s := page.Source{Query: answering(slowerOrders())}
+	s := page.Source{Queries: answering(slowerOrders())}
 	for parameters, message := range map[string]string{
 		"change=yesterday": "is not a time",
 		"since=5":          "needs a unit",

@@ -27,7 +27,7 @@ func (s Source) databasePage(ctx context.Context, r request) (Main, error) {
 		return Main{}, err
 	}
 
-	d, err := ask[query.Database](ctx, s, v.namespace, v.spec())
+	d, err := query.KindDatabase.Ask(ctx, s.Queries, v.namespace, v.spec())
 	if err != nil {
 		return Main{}, err
 	}

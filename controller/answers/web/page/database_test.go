@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -40,7 +41,7 @@ func ledgerDatabase(shards int) *query.Database {
 	return d
 }
 
-func ledger(shards int) page.Source { return page.Source{Query: answering(ledgerDatabase(shards))} }
+func ledger(shards int) page.Source { return page.Source{Queries: answering(ledgerDatabase(shards))} }
 
 func TestDatabasePage(t *testing.T) {
 	for _, shards := range []int{2, 128} {
@@ -62,7 +63,7 @@ func TestDatabasePage(t *testing.T) {
 
 func TestADatabaseOverTime(t *testing.T) {
 	d := ledgerDatabase(2)
-	source := page.Source{Query: answering(d)}
+	source := page.Source{Queries: answering(d)}
 	require.Contains(t, textAt(t, source, ledgerPath), "No statements were measured")
 
 	outage := &agentpb.Finding{Severity: "critical", Title: "shard s0 has no primary", Since: timestamppb.New(d.From)}
@@ -92,23 +93,23 @@ func TestAStatementAcrossShards(t *testing.T) {
 		d.Shards[i].Members[1].Activity = &query.Activity{CallsPerSecond: 10, MeanSeconds: mean, Load: 10 * mean}
 	}
 	var source page.Source
-	source.Query = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	source.Queries = querytest.Func(func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		require.Equal(t, []string{"ledger", "d1"}, []string{spec.Database, spec.Digest})
 		return d, nil
-	}
+	})
 	require.Regexp(t, `(?s)not in the sums.*s2\|ledger-5 \|50 ms, 50× the median.*s0\|ledger-1`,
 		textAt(t, source, ledgerPath+"/statements/d1"))
 }
 
 func TestADatabaseThatIsDownDiffersFromOneThatHasFailedOver(t *testing.T) {
 	source := page.Source{Fleet: func(_ context.Context, f *page.Fleet) error {
-		add := func(database string, shard page.ShardState) {
+		add := func(database string, shard query.ShardState) {
 			f.Instances = append(f.Instances,
-				page.Instance{Namespace: "shop", Pod: "a", Database: database, Health: "critical", Trouble: "dead", ShardState: shard},
-				page.Instance{Namespace: "shop", Pod: "b", Database: database, Health: "ok", ShardState: page.ShardState{Is: "writable"}})
+				query.InstanceState{Namespace: "shop", Pod: "a", Database: database, Health: "critical", Trouble: "dead", ShardState: shard},
+				query.InstanceState{Namespace: "shop", Pod: "b", Database: database, Health: "ok", ShardState: query.ShardState{Is: "writable"}})
 		}
-		add("healed", page.ShardState{Is: "no-spare-copy", Severity: "warning", Title: "it has failed over"})
-		add("broken", page.ShardState{Is: "no-primary", Severity: "critical", Title: "it has no primary"})
+		add("healed", query.ShardState{Is: "no-spare-copy", Severity: "warning", Title: "it has failed over"})
+		add("broken", query.ShardState{Is: "no-primary", Severity: "critical", Title: "it has no primary"})
 		return nil
 	}}
 	require.Regexp(t, `brokenDown2 instancesIt has no primary[^D]*healed[^D]*Every shard has a primary[^D]*It has failed over`,
@@ -117,8 +118,8 @@ func TestADatabaseThatIsDownDiffersFromOneThatHasFailedOver(t *testing.T) {
 
 func TestADatabaseWithoutItsGatewayIsDown(t *testing.T) {
 	source := page.Source{Fleet: func(_ context.Context, f *page.Fleet) error {
-		lost := page.ShardState{Is: v1alpha1.KindUnreachable, Severity: "critical", Title: "no gateway is running"}
-		f.Instances = []page.Instance{
+		lost := query.ShardState{Is: v1alpha1.KindUnreachable, Severity: "critical", Title: "no gateway is running"}
+		f.Instances = []query.InstanceState{
 			{Namespace: "shop", Pod: "a", Database: "orders", Health: "ok", ShardState: lost},
 			{Namespace: "shop", Pod: "pooler", Database: "orders", Health: "critical", Gateway: true},
 		}

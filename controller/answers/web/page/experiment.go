@@ -13,6 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
@@ -149,7 +150,7 @@ func (e experiment) timeline(now time.Time) g.Node {
 }
 
 // targets lists each target with its current metrics, or with its result if the experiment has finished.
-func (e experiment) targets(instances []Instance) g.Node {
+func (e experiment) targets(instances []query.InstanceState) g.Node {
 	t := dataTable{columns: []string{"Instance", "State", "Role", "Host", "Hits"}}
 	if e.finished() {
 		t.columns = append(t.columns, "Rollback verified")
@@ -158,11 +159,11 @@ func (e experiment) targets(instances []Instance) g.Node {
 	}
 
 	for _, target := range e.Status.Targets {
-		instance := Instance{
+		instance := query.InstanceState{
 			Namespace: e.Namespace,
 			Pod:       target.Pod,
 		}
-		i := slices.IndexFunc(instances, func(x Instance) bool { return x.Namespace == e.Namespace && x.Pod == target.Pod })
+		i := slices.IndexFunc(instances, func(x query.InstanceState) bool { return x.Namespace == e.Namespace && x.Pod == target.Pod })
 		if i >= 0 {
 			instance = instances[i]
 		}
@@ -178,7 +179,7 @@ func (e experiment) targets(instances []Instance) g.Node {
 		if e.finished() {
 			row = append(row, textCell(rollbackOf(target)))
 		} else {
-			row = append(row, instance.cell(guard.Rate, 0), instance.cell(guard.P99, 0), instance.cell(guard.Errors, 0))
+			row = append(row, figureCell(&instance, guard.Rate, 0), figureCell(&instance, guard.P99, 0), figureCell(&instance, guard.Errors, 0))
 		}
 		t.add(row...)
 	}

@@ -9,10 +9,12 @@ import (
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
+
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // Export writes the instance pages of a period as one self-contained file. It shows times in the zone of now.
-func Export(w io.Writer, from, to, now time.Time, pods ...*Period) error {
+func Export(w io.Writer, from, to, now time.Time, pods ...*query.PodPeriod) error {
 	var names []string
 	var body g.Group
 	for _, p := range pods {

@@ -15,6 +15,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/faultspec"
+	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -26,12 +28,12 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 func bank() page.Fleet {
 	f := page.Fleet{
 		Agents: map[string]int{"connected": 3, "connecting": 1},
-		Machines: []page.Node{
+		Machines: []query.NodeState{
 			{Name: "db-host-1"}, {Name: "db-host-2", Lines: lines(0.93, "red")}, {Name: "db-host-3", Lines: lines(0.7, "blue")}, {Name: "db-host-4", Trouble: "its agent does not answer"},
 		},
 	}
-	add := func(namespace, cluster string, i int, role string) *page.Instance {
-		f.Instances = append(f.Instances, page.Instance{
+	add := func(namespace, cluster string, i int, role string) *query.InstanceState {
+		f.Instances = append(f.Instances, query.InstanceState{
 			Namespace: namespace, Cluster: cluster, Pod: fmt.Sprintf("%s-postgresql-%d", cluster, i), Role: role, Engine: "postgresql", Node: fmt.Sprintf("db-host-%d", i+1),
 			CPULimit: 4, MemoryLimit: 16 << 30,
 			Figures: guard.Figures{guard.Rate: 1200 + 100*float64(i), guard.P99: 0.0042 * float64(i+1), guard.Errors: 0, guard.CPU: 1.3, guard.MemoryInUse: 11 << 30, guard.Lag: 0.2 * float64(i)},
@@ -50,18 +52,18 @@ func bank() page.Fleet {
 }
 
 // lines are those of a machine of which so much is promised.
-func lines(share float64, level string) []page.Line {
-	return []page.Line{{What: "CPU", Share: share, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: level}, {What: "memory", Share: 0.55, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "free"}}
+func lines(share float64, level string) []query.Commitment {
+	return []query.Commitment{{What: "CPU", Share: share, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: level}, {What: "memory", Share: 0.55, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "free"}}
 }
 
-func machines() []page.Node {
+func machines() []query.NodeState {
 	f := bank()
-	zone := func(id int, all ...page.Instance) page.Zone {
-		return page.Zone{ID: id, CPUs: fmt.Sprintf("%d-%d,%d-%d", 32*id, 32*id+31, 64+32*id, 64+32*id+31), Total: 128 << 30, Free: 40 << 30, Lines: lines(0.7, "blue"), Instances: all}
+	zone := func(id int, all ...query.InstanceState) query.NUMANodeState {
+		return query.NUMANodeState{ID: id, CPUs: fmt.Sprintf("%d-%d,%d-%d", 32*id, 32*id+31, 64+32*id, 64+32*id+31), Total: 128 << 30, Free: 40 << 30, Lines: lines(0.7, "blue"), Instances: all}
 	}
-	return []page.Node{
-		{Name: "db-host-1", Version: "0.9.0", Pool: "core", Lines: lines(0.4, "free"), Zones: []page.Zone{zone(0, f.Instances[2]), zone(1)}, Loose: f.Instances[6:]},
-		{Name: "db-host-2", Version: "0.9.0", Lines: lines(0.93, "red"), Zones: []page.Zone{zone(0, f.Instances[1]), zone(1, f.Instances[4])}},
+	return []query.NodeState{
+		{Name: "db-host-1", Version: "0.9.0", Pool: "core", Lines: lines(0.4, "free"), Zones: []query.NUMANodeState{zone(0, f.Instances[2]), zone(1)}, Loose: f.Instances[6:]},
+		{Name: "db-host-2", Version: "0.9.0", Lines: lines(0.93, "red"), Zones: []query.NUMANodeState{zone(0, f.Instances[1]), zone(1, f.Instances[4])}},
 		{Name: "db-host-4", Trouble: "its agent does not answer", Unseen: f.Instances[:1]},
 	}
 }
@@ -176,7 +178,7 @@ func run(lasted, p99 float64) *report.Report {
 }
 
 // answering returns a Source.Query that has one reply.
-func answering(reply any) func(context.Context, string, v1alpha1.DiagnosticQuerySpec) (any, error) {
+func answering(reply any) querytest.Func {
 	return func(context.Context, string, v1alpha1.DiagnosticQuerySpec) (any, error) { return reply, nil }
 }
 
@@ -190,8 +192,8 @@ func bankSite(t *testing.T) page.Source {
 			f.Machines = all.Machines
 			return nil
 		},
-		Query:  answering(machines()),
-		Drills: drills(t),
+		Queries: answering(machines()),
+		Drills:  drills(t),
 	}
 }
 

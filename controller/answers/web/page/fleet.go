@@ -13,10 +13,11 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // instancePath returns the URL of an instance's page, relative to the fleet page.
-func instancePath(i *Instance) string {
+func instancePath(i *query.InstanceState) string {
 	path := "instances/" + url.PathEscape(i.Namespace) + "/" + url.PathEscape(i.Pod)
 	return withQuery(path, map[string]string{"server": i.Server})
 }
@@ -172,25 +173,25 @@ var (
 	instanceTitles = slices.Concat([]string{"Instance", "State", "Namespace", "Cluster", "Role", "Host"}, loadTitles)
 )
 
-// row renders an instance as a row of the fleet table.
-func (i *Instance) row() g.Node {
+// instanceRow renders an instance as a row of the fleet table.
+func instanceRow(i *query.InstanceState) g.Node {
 	return row(instanceTitles, slices.Concat([]g.Node{
-		h.A(h.Href(instancePath(i)), g.Text(i.Pod)), i.stateCell(), g.Text(i.Namespace), g.Text(i.Cluster), g.Text(i.Role), g.Text(i.Node),
-	}, i.load())...)
+		h.A(h.Href(instancePath(i)), g.Text(i.Pod)), instanceStateCell(i), g.Text(i.Namespace), g.Text(i.Cluster), g.Text(i.Role), g.Text(i.Node),
+	}, loadCells(i))...)
 }
 
-// load returns the cells for the columns in loadTitles.
-func (i *Instance) load() []g.Node {
+// loadCells returns the cells for the columns in loadTitles.
+func loadCells(i *query.InstanceState) []g.Node {
 	measured := func(f guard.Figure) g.Node {
 		if _, ok := i.Figures[f]; !ok {
 			return g.Text("–")
 		}
 		return g.Text(f.Text(i.Figures))
 	}
-	return []g.Node{i.cpu(), i.memory(), measured(guard.Rate), measured(guard.P99), measured(guard.Errors), measured(guard.Lag)}
+	return []g.Node{cpuCell(i), memoryCell(i), measured(guard.Rate), measured(guard.P99), measured(guard.Errors), measured(guard.Lag)}
 }
 
-func (i *Instance) cpu() g.Node {
+func cpuCell(i *query.InstanceState) g.Node {
 	limit := guard.Figures{guard.CPU: i.CPULimit}
 	if _, ok := i.Figures[guard.CPU]; !ok {
 		return g.Text("–")
@@ -198,7 +199,7 @@ func (i *Instance) cpu() g.Node {
 	return share(guard.CPU.Text(i.Figures), i.Figures[guard.CPU], i.CPULimit, guard.CPU.Text(limit))
 }
 
-func (i *Instance) memory() g.Node {
+func memoryCell(i *query.InstanceState) g.Node {
 	limit := guard.Figures{guard.MemoryInUse: i.MemoryLimit}
 	if _, ok := i.Figures[guard.MemoryInUse]; !ok {
 		return g.Text("–")
@@ -214,6 +215,6 @@ func stateCell(faults []string, trouble, well string) g.Node {
 	return g.Group{h.Class("says"), g.If(len(faults) > 0, h.B(g.Text("fault: "+joinNames(faults)+" "))), g.If(trouble != "", h.Span(h.Class("bad"), g.Text(trouble)))}
 }
 
-func (i *Instance) stateCell() g.Node {
+func instanceStateCell(i *query.InstanceState) g.Node {
 	return stateCell(i.Faults, i.Trouble, "ready")
 }

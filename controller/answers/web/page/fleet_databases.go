@@ -28,24 +28,24 @@ type databaseKey struct{ namespace, name string }
 // databaseTile has the members of one database.
 type databaseTile struct {
 	databaseKey
-	members []*Instance
+	members []*query.InstanceState
 	// shard is the state of the shard that matters the most.
-	shard ShardState
+	shard query.ShardState
 }
 
-// isDown reports whether a shard cannot be written or reached. A database that has failed over is not down.
-func (s ShardState) isDown() bool {
+// isShardDown reports whether a shard cannot be written or reached. A database that has failed over is not down.
+func isShardDown(s query.ShardState) bool {
 	down := []string{string(v1alpha1.ShardNoPrimary), string(v1alpha1.ShardNoMembers), v1alpha1.KindUnreachable}
 	return s.Severity != "" && slices.Contains(down, s.Is)
 }
 
-func (s ShardState) isCritical() bool { return s.Severity == agentpb.HealthCritical }
+func isShardCritical(s query.ShardState) bool { return s.Severity == agentpb.HealthCritical }
 
-// rank is higher for a state that matters more.
-func (s ShardState) rank() int {
+// shardRank is higher for a state that matters more.
+func shardRank(s query.ShardState) int {
 	words, known := stateWords[v1alpha1.ShardState(s.Is)]
 	for i, holds := range []bool{
-		s.isDown(), s.isCritical(), words.level == agentpb.HealthUnknown, s.Severity != "", !known,
+		isShardDown(s), isShardCritical(s), words.level == agentpb.HealthUnknown, s.Severity != "", !known,
 		s.Is == string(v1alpha1.ShardNoSpareCopy), s.Is == string(v1alpha1.ShardWritable),
 	} {
 		if holds {
@@ -77,7 +77,7 @@ func (f Fleet) byDatabase() g.Node {
 
 // databaseTiles returns the databases with several members, of which the filters match at least one.
 func (f Fleet) databaseTiles() []databaseTile {
-	members := map[databaseKey][]*Instance{}
+	members := map[databaseKey][]*query.InstanceState{}
 	for i := range f.unfiltered {
 		if x := &f.unfiltered[i]; x.Database != "" {
 			key := databaseKey{x.Namespace, x.Database}
@@ -93,34 +93,36 @@ func (f Fleet) databaseTiles() []databaseTile {
 		delete(members, key)
 	}
 	slices.SortStableFunc(tiles, func(a, b databaseTile) int {
-		if a.shard.isCritical() || b.shard.isCritical() {
-			return cmp.Compare(b.shard.rank(), a.shard.rank())
+		if isShardCritical(a.shard) || isShardCritical(b.shard) {
+			return cmp.Compare(shardRank(b.shard), shardRank(a.shard))
 		}
 		return query.CompareHealth(a.health(), b.health())
 	})
 	return tiles
 }
 
-func newDatabaseTile(key databaseKey, members []*Instance) databaseTile {
+func newDatabaseTile(key databaseKey, members []*query.InstanceState) databaseTile {
 	t := databaseTile{databaseKey: key, members: members}
-	copies := slices.DeleteFunc(slices.Clone(members), func(m *Instance) bool { return m.Gateway })
+	copies := slices.DeleteFunc(slices.Clone(members), func(m *query.InstanceState) bool { return m.Gateway })
 	if len(copies) > 0 {
-		byRank := func(a, b *Instance) int { return cmp.Compare(a.ShardState.rank(), b.ShardState.rank()) }
+		byRank := func(a, b *query.InstanceState) int {
+			return cmp.Compare(shardRank(a.ShardState), shardRank(b.ShardState))
+		}
 		t.shard = slices.MaxFunc(copies, byRank).ShardState
 	}
 	return t
 }
 
-func (t databaseTile) worst() *Instance {
-	return slices.MinFunc(t.members, func(a, b *Instance) int { return query.CompareHealth(a.health(), b.health()) })
+func (t databaseTile) worst() *query.InstanceState {
+	return slices.MinFunc(t.members, func(a, b *query.InstanceState) int { return query.CompareHealth(healthOf(a), healthOf(b)) })
 }
 
 func (t databaseTile) health() string {
 	ofShard := cmp.Or(t.shard.Severity, stateWords[v1alpha1.ShardState(t.shard.Is)].level)
 	if ofShard == "" {
-		return t.worst().health()
+		return healthOf(t.worst())
 	}
-	return query.WorstHealth(t.worst().health(), ofShard)
+	return query.WorstHealth(healthOf(t.worst()), ofShard)
 }
 
 func (t databaseTile) size() string {
@@ -140,13 +142,13 @@ func (t databaseTile) size() string {
 // drawTile fills the tile of a database whose shard is down or diverges. Any other says whether its shards have primaries.
 func (f Fleet) drawTile(t databaseTile) g.Node {
 	class, state := "member", badge(t.health())
-	if t.shard.isCritical() {
+	if isShardCritical(t.shard) {
 		class, state = "member outage critical", stateBadge(t.shard.Is, t.shard.Severity)
 	}
-	if t.shard.isDown() {
+	if isShardDown(t.shard) {
 		state = h.Span(h.Class("badge critical"), g.Text("Down"))
 	}
-	writable := !slices.ContainsFunc(t.members, func(m *Instance) bool {
+	writable := !slices.ContainsFunc(t.members, func(m *query.InstanceState) bool {
 		is := v1alpha1.ShardState(m.ShardState.Is)
 		return !m.Gateway && is != v1alpha1.ShardWritable && is != v1alpha1.ShardNoSpareCopy && is != v1alpha1.ShardEmpty
 	}) && t.shard.Is != ""
@@ -161,15 +163,15 @@ func (f Fleet) drawTile(t databaseTile) g.Node {
 // trouble starts with the shard's incident, unless a finding shows that clients are harmed.
 func (t databaseTile) trouble() string {
 	worst := t.worst()
-	if !t.shard.isCritical() && worst.Finding && worst.health() == agentpb.HealthCritical {
+	if !isShardCritical(t.shard) && worst.Finding && healthOf(worst) == agentpb.HealthCritical {
 		return t.causeOf(worst).Trouble
 	}
 	return cmp.Or(t.shard.Title, t.causeOf(worst).Trouble)
 }
 
 // causeOf returns the data node with the worst finding if x is a gateway that may only pass that on, and otherwise x.
-func (t databaseTile) causeOf(x *Instance) *Instance {
-	behind := slices.DeleteFunc(slices.Clone(t.members), func(m *Instance) bool { return m.Gateway || !m.Finding })
+func (t databaseTile) causeOf(x *query.InstanceState) *query.InstanceState {
+	behind := slices.DeleteFunc(slices.Clone(t.members), func(m *query.InstanceState) bool { return m.Gateway || !m.Finding })
 	if !x.Gateway || !explain.IsGatewaySymptom(x.Kind) || len(behind) == 0 {
 		return x
 	}

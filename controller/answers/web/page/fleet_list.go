@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // healthOrder starts with the worst.
@@ -17,8 +18,8 @@ var healthOrder = []string{
 	agentpb.HealthCritical, agentpb.HealthWarning, agentpb.HealthUnknown, agentpb.HealthSilenced, agentpb.HealthOK,
 }
 
-// health is at least a warning if the instance has a problem.
-func (i *Instance) health() string {
+// healthOf is at least a warning if the instance has a problem.
+func healthOf(i *query.InstanceState) string {
 	if i.Trouble != "" && i.Health != agentpb.HealthCritical {
 		return agentpb.HealthWarning
 	}
@@ -26,7 +27,7 @@ func (i *Instance) health() string {
 }
 
 // latestLoad is negative if it is unknown.
-func (i *Instance) latestLoad() float64 {
+func latestLoad(i *query.InstanceState) float64 {
 	if len(i.Trend) == 0 {
 		return -1
 	}
@@ -40,10 +41,10 @@ const (
 	stateUnknown = "unknown"
 )
 
-var instanceStates = map[string]func(*Instance) bool{
-	stateProblem: func(i *Instance) bool { return i.Trouble != "" },
-	stateFault:   func(i *Instance) bool { return len(i.Faults) > 0 },
-	stateUnknown: func(i *Instance) bool { return i.health() == agentpb.HealthUnknown },
+var instanceStates = map[string]func(*query.InstanceState) bool{
+	stateProblem: func(i *query.InstanceState) bool { return i.Trouble != "" },
+	stateFault:   func(i *query.InstanceState) bool { return len(i.Faults) > 0 },
+	stateUnknown: func(i *query.InstanceState) bool { return healthOf(i) == agentpb.HealthUnknown },
 }
 
 // joinedStates selects the instances that have both some states and another.
@@ -80,10 +81,10 @@ func containsAll(text string, words []string) bool {
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 }
 
-func (f *Fleet) matches(i *Instance) bool {
+func (f *Fleet) matches(i *query.InstanceState) bool {
 	is := func(wanted, value string) bool { return wanted == "" || wanted == value }
 	about := joined(i.Namespace+"/"+i.Pod, i.Namespace+"/"+i.Server, i.Namespace+"/"+i.Database, i.Cluster,
-		i.Role, i.Engine, i.Grade, i.Node, i.Trouble, i.health())
+		i.Role, i.Engine, i.Grade, i.Node, i.Trouble, healthOf(i))
 	if !containsAll(about, searchWords(f.filter.search)) {
 		return false
 	}
@@ -101,17 +102,17 @@ func (f *Fleet) matches(i *Instance) bool {
 // applyFilters keeps the selected instances, and sorts the sick ones first.
 func (f *Fleet) applyFilters() {
 	f.unfiltered = f.Instances
-	f.Instances = slices.DeleteFunc(slices.Clone(f.Instances), func(i Instance) bool { return !f.matches(&i) })
+	f.Instances = slices.DeleteFunc(slices.Clone(f.Instances), func(i query.InstanceState) bool { return !f.matches(&i) })
 	if len(f.Instances) > rowsPerPage { // the busiest belong on the first page
-		slices.SortStableFunc(f.Instances, func(a, b Instance) int { return cmp.Compare(b.latestLoad(), a.latestLoad()) })
+		slices.SortStableFunc(f.Instances, func(a, b query.InstanceState) int { return cmp.Compare(latestLoad(&b), latestLoad(&a)) })
 	}
-	slices.SortStableFunc(f.Instances, func(a, b Instance) int {
-		return cmp.Or(slices.Index(healthOrder, a.health())-slices.Index(healthOrder, b.health()), len(b.Faults)-len(a.Faults))
+	slices.SortStableFunc(f.Instances, func(a, b query.InstanceState) int {
+		return cmp.Or(slices.Index(healthOrder, healthOf(&a))-slices.Index(healthOrder, healthOf(&b)), len(b.Faults)-len(a.Faults))
 	})
 }
 
 // options returns the sorted values that a field has in the fleet, and the given ones.
-func (f Fleet) options(field func(*Instance) string, values ...string) []string {
+func (f Fleet) options(field func(*query.InstanceState) string, values ...string) []string {
 	for i := range f.unfiltered {
 		values = append(values, field(&f.unfiltered[i]))
 	}
@@ -120,23 +121,23 @@ func (f Fleet) options(field func(*Instance) string, values ...string) []string 
 }
 
 func (f Fleet) filters() g.Node {
-	choice := func(name, chosen string, field func(*Instance) string, more ...string) g.Node {
+	choice := func(name, chosen string, field func(*query.InstanceState) string, more ...string) g.Node {
 		all := f.options(field, append(more, chosen)...)
 		return h.Select(h.Name(name), h.Aria("label", name), g.If(len(all) == 0, h.Disabled()),
 			h.Option(h.Value(""), g.Text("All "+name+"s")),
 			g.Map(all, func(s string) g.Node { return h.Option(g.If(s == chosen, h.Selected()), text(s)) }))
 	}
-	namespace := choice("namespace", f.Namespace, func(i *Instance) string { return i.Namespace })
+	namespace := choice("namespace", f.Namespace, func(i *query.InstanceState) string { return i.Namespace })
 	if f.OneNamespace {
 		namespace = h.Label(g.Text("Namespace "), h.Input(h.Name("namespace"), h.Value(f.Namespace), g.Attr("size", "10")))
 	}
 	return h.Form(h.Class("toolbar filters"), h.Action("./"), h.Role("search"),
 		searchInput(f.filter.search, "Search names, hosts and findings"),
 		namespace,
-		choice("state", f.filter.state, func(*Instance) string { return "" }, stateProblem, stateFault, stateUnknown),
-		choice("grade", f.filter.grade, func(i *Instance) string { return i.Grade }),
-		choice("zone", f.filter.site, func(i *Instance) string { return i.Site }),
-		choice("engine", f.filter.engine, func(i *Instance) string { return i.Engine }),
+		choice("state", f.filter.state, func(*query.InstanceState) string { return "" }, stateProblem, stateFault, stateUnknown),
+		choice("grade", f.filter.grade, func(i *query.InstanceState) string { return i.Grade }),
+		choice("zone", f.filter.site, func(i *query.InstanceState) string { return i.Site }),
+		choice("engine", f.filter.engine, func(i *query.InstanceState) string { return i.Engine }),
 		hidden("by", string(f.By)), hidden("host", f.Host), hidden("sort", f.request.query.Get("sort")),
 		h.NoScript(h.Button(g.Text("Apply"))),
 	)
@@ -159,31 +160,31 @@ func (f Fleet) list() g.Node {
 	for _, i := range f.Instances {
 		name := h.A(h.Href(instancePath(&i)), g.If(f.Namespace == "", h.Span(text(i.Namespace+"/"))), h.B(text(cmp.Or(i.Server, i.Pod))))
 		load := durationCell(nil)
-		if i.latestLoad() >= 0 {
-			load = numberCell(i.latestLoad())
-			load.content = h.Div(h.Class("load "+i.health()), sparkline(i.Trend, top), h.Span(load.content))
+		if latestLoad(&i) >= 0 {
+			load = numberCell(latestLoad(&i))
+			load.content = h.Div(h.Class("load "+healthOf(&i)), sparkline(i.Trend, top), h.Span(load.content))
 		}
-		t.add(cell{content: g.Group{name, h.Small(text(joined(i.Engine, i.Role, i.Grade, i.Node)))}}, i.healthCell(), load,
-			i.cell(guard.Rate, 0), i.cell(guard.P99, 0), i.cell(guard.Errors, 0),
-			i.cell(guard.CPU, i.CPULimit), i.cell(guard.MemoryInUse, i.MemoryLimit), i.cell(guard.Lag, 0))
+		t.add(cell{content: g.Group{name, h.Small(text(joined(i.Engine, i.Role, i.Grade, i.Node)))}}, healthCell(&i), load,
+			figureCell(&i, guard.Rate, 0), figureCell(&i, guard.P99, 0), figureCell(&i, guard.Errors, 0),
+			figureCell(&i, guard.CPU, i.CPULimit), figureCell(&i, guard.MemoryInUse, i.MemoryLimit), figureCell(&i, guard.Lag, 0))
 	}
 	return h.Div(h.Class("fleet"), t.paged(f.request, rowsPerPage))
 }
 
-func (i *Instance) healthCell() cell {
+func healthCell(i *query.InstanceState) cell {
 	line := joined(prefixed("fault: ", joinNames(i.Faults)), capitalized(i.Trouble))
-	if line == "" && i.health() == agentpb.HealthUnknown {
+	if line == "" && healthOf(i) == agentpb.HealthUnknown {
 		line = cmp.Or(capitalized(i.Missing), "Not diagnosed yet")
 	}
 	line = printable(line)
 	return cell{
-		h.Div(h.Class("health"), badge(i.health()), h.Span(h.Title(line), g.Text(line))),
-		true, float64(len(healthOrder) - slices.Index(healthOrder, i.health())),
+		h.Div(h.Class("health"), badge(healthOf(i)), h.Span(h.Title(line), g.Text(line))),
+		true, float64(len(healthOrder) - slices.Index(healthOrder, healthOf(i))),
 	}
 }
 
-// cell renders a current metric, and its limit unless that is 0.
-func (i *Instance) cell(f guard.Figure, limit float64) cell {
+// figureCell renders a current metric, and its limit unless that is 0.
+func figureCell(i *query.InstanceState, f guard.Figure, limit float64) cell {
 	if _, hidden := i.Figures[guard.ErrorsSeen]; hidden && f == guard.Errors {
 		return optionalCell(nil)
 	}

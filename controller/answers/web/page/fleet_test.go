@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // textOf is what a page says, with a bar between the cells of a table.
@@ -23,7 +24,7 @@ func textOf(t *testing.T, m page.Main) string {
 func TestTheFleetIsCountedBeyondWhatIsShown(t *testing.T) {
 	var f page.Fleet
 	for i := range 700 {
-		f.Instances = append(f.Instances, page.Instance{Namespace: "bank", Cluster: fmt.Sprint("c", i/2), Pod: fmt.Sprint("pg-", i), Node: fmt.Sprint("n", i), Trouble: "no agent"})
+		f.Instances = append(f.Instances, query.InstanceState{Namespace: "bank", Cluster: fmt.Sprint("c", i/2), Pod: fmt.Sprint("pg-", i), Node: fmt.Sprint("n", i), Trouble: "no agent"})
 	}
 	for by, says := range map[page.By]string{
 		page.ByInstance: "1 to 500 of 700", page.ByHost: "1 to 500 of 700", page.ByData: "1 to 125 of 350",

@@ -10,12 +10,13 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // aggregate aggregates instances. Rates, CPU and memory are sums, and latency and lag are maximums. The
 // result has a limit only if every instance has one.
-func aggregate(all []Instance) Instance {
-	sum := Instance{Figures: guard.Figures{}}
+func aggregate(all []query.InstanceState) query.InstanceState {
+	sum := query.InstanceState{Figures: guard.Figures{}}
 	cpu, memory := true, true
 	for i := range all {
 		x := &all[i]
@@ -45,12 +46,12 @@ type group struct {
 	namespace, name string
 	// trouble describes the group's problems, or is empty.
 	trouble string
-	all     []Instance
+	all     []query.InstanceState
 }
 
 // grouped adds each instance to its group in known, and creates the group if necessary. The function of
 // returns an instance's group.
-func grouped(known []group, all []Instance, of func(*Instance) group) []group {
+func grouped(known []group, all []query.InstanceState, of func(*query.InstanceState) group) []group {
 	type key struct{ namespace, name string }
 	at := map[key]int{}
 	for i, x := range known {
@@ -89,7 +90,7 @@ func and(a, b string) string {
 }
 
 // troubled describes how many instances have problems, or returns "" if none has.
-func troubled(all []Instance) string {
+func troubled(all []query.InstanceState) string {
 	n := 0
 	for i := range all {
 		if all[i].Trouble != "" {
@@ -111,10 +112,10 @@ func (f Fleet) byHost() g.Node {
 	var known []group
 	if f.Namespace == "" && f.filter == (filter{}) {
 		for i := range f.Machines {
-			known = append(known, group{name: f.Machines[i].Name, trouble: f.Machines[i].problems()})
+			known = append(known, group{name: f.Machines[i].Name, trouble: nodeProblems(&f.Machines[i])})
 		}
 	}
-	all := grouped(known, f.Instances, func(i *Instance) group { return group{name: i.Node} })
+	all := grouped(known, f.Instances, func(i *query.InstanceState) group { return group{name: i.Node} })
 	worstFirst(all)
 	shown, links := pageOf(f.request, all, rowsPerPage)
 	titles := slices.Concat([]string{"Host", "State", "Instances"}, loadTitles)
@@ -125,7 +126,7 @@ func (f Fleet) byHost() g.Node {
 				name = h.A(h.Href(f.viewURL(ByInstance, x.name)), g.Text(x.name))
 			}
 			sum := aggregate(x.all)
-			return row(titles, slices.Concat([]g.Node{name, stateCell(sum.Faults, x.trouble, "ready"), g.Text(strconv.Itoa(len(x.all)))}, sum.load())...)
+			return row(titles, slices.Concat([]g.Node{name, stateCell(sum.Faults, x.trouble, "ready"), g.Text(strconv.Itoa(len(x.all)))}, loadCells(&sum))...)
 		})),
 		links,
 		h.P(h.Class("soft"), g.Text(sums)),
@@ -135,11 +136,11 @@ func (f Fleet) byHost() g.Node {
 // byCluster renders either the gateways or the data nodes, grouped by database cluster. none is the
 // message for an empty list.
 func (f Fleet) byCluster(gateways bool, none string) g.Node {
-	own := slices.DeleteFunc(slices.Clone(f.Instances), func(i Instance) bool { return i.Gateway != gateways })
+	own := slices.DeleteFunc(slices.Clone(f.Instances), func(i query.InstanceState) bool { return i.Gateway != gateways })
 	if len(own) == 0 {
 		return h.P(h.Class("soft"), g.Text(none))
 	}
-	all := grouped(nil, own, func(i *Instance) group { return group{namespace: i.Namespace, name: i.Cluster} })
+	all := grouped(nil, own, func(i *query.InstanceState) group { return group{namespace: i.Namespace, name: i.Cluster} })
 	for i := range all {
 		// A filter may hide the primary.
 		if f.Host == "" && f.filter == (filter{}) && lacksPrimary(all[i].all) {
@@ -153,16 +154,16 @@ func (f Fleet) byCluster(gateways bool, none string) g.Node {
 }
 
 // lacksPrimary reports whether the instances include a replica but no primary.
-func lacksPrimary(all []Instance) bool {
+func lacksPrimary(all []query.InstanceState) bool {
 	has := func(role string) bool {
-		return slices.ContainsFunc(all, func(i Instance) bool { return i.Role == role })
+		return slices.ContainsFunc(all, func(i query.InstanceState) bool { return i.Role == role })
 	}
 	return has("replica") && !has("primary")
 }
 
 // rows renders a summary row for a database cluster, followed by its instances.
 func (x group) rows() g.Node {
-	own := g.Map(x.all, func(i Instance) g.Node { return i.row() })
+	own := g.Map(x.all, func(i query.InstanceState) g.Node { return instanceRow(&i) })
 	if len(x.all) < 2 && x.trouble == troubled(x.all) {
 		return own
 	}
@@ -174,5 +175,5 @@ func (x group) rows() g.Node {
 	titles := slices.Concat([]string{"Cluster", "State", "Namespace", "", "", ""}, loadTitles)
 	return g.Group{h.Tr(h.Class("sum"), cells(titles, slices.Concat([]g.Node{
 		g.Text(cmp.Or(x.name, "no name")), stateCell(sum.Faults, x.trouble, "ready"), g.Text(x.namespace), g.Text(count), nil, nil,
-	}, sum.load())...)), own}
+	}, loadCells(&sum))...)), own}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/sql/indexplan"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 func indexPlanAddress(namespace, database string) string {
@@ -24,12 +23,11 @@ func (s Source) indexPlanPage(ctx context.Context, r request) (Main, error) {
 		return Main{}, err
 	}
 
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type:     v1alpha1.QueryIndexes,
+	spec := query.AuditRequest{
 		Database: v.database,
 		Refresh:  r.query.Get("action") == "refresh",
 	}
-	plans, err := ask[query.IndexPlans](ctx, s, v.namespace, spec)
+	plans, err := query.KindIndexes.Ask(ctx, s.Queries, v.namespace, spec)
 	if err != nil {
 		return Main{}, err
 	}

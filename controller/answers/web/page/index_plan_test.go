@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/sql/indexplan"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -29,10 +30,10 @@ func TestIndexPlanPage(t *testing.T) {
 	}
 
 	var sent v1alpha1.DiagnosticQuerySpec
-	site := page.Source{Query: func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	site := page.Source{Queries: querytest.Func(func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		sent = spec
 		return &query.IndexPlans{Databases: []query.IndexPlan{{Members: []string{"orders-0", "orders-1"}, Plan: plan}}}, nil
-	}}
+	})}
 
 	text := textAt(t, site, "/databases/shop/orders/indexes")
 	assert.Regexp(t, `(?s)orders-1: no agent.*\(customer\).*250 ms per second \(50%.*CREATE ONE; -- in database.*CREATE TWO.*UNDO.*select total`, text)

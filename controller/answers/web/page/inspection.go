@@ -9,7 +9,6 @@ import (
 
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const (
@@ -39,12 +38,11 @@ func (s Source) inspectionPage(ctx context.Context, r request) (Main, error) {
 		return invalidInput(inspectionTitle, form), nil
 	}
 
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type:     v1alpha1.QueryAudit,
+	spec := query.AuditRequest{
 		Database: database,
 		Refresh:  action == "refresh",
 	}
-	result, err := ask[query.Inspection](ctx, s, namespace, spec)
+	result, err := query.KindAudit.Ask(ctx, s.Queries, namespace, spec)
 	if namespace == "" && errors.Is(err, query.ErrForbidden) {
 		return emptyInput(inspectionTitle, form, "You may not inspect the whole fleet. Choose a namespace."), nil
 	}

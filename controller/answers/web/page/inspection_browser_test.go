@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -46,7 +47,7 @@ func inspectedShop() *query.Inspection {
 }
 
 func TestAnInspectionStartsWithItsFailuresInABrowser(t *testing.T) {
-	site := serve(t, page.Source{Query: answering(inspectedShop())}, noon)
+	site := serve(t, page.Source{Queries: answering(inspectedShop())}, noon)
 	tab := browser.NewTab(t)
 	tab.Open(site.url + "/inspection?namespace=shop")
 
@@ -68,12 +69,12 @@ func TestAnInspectionStartsWithItsFailuresInABrowser(t *testing.T) {
 
 func TestReloadingAnInspectionDoesNotRepeatItInABrowser(t *testing.T) {
 	var refreshes atomic.Int32
-	source := page.Source{Query: func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	source := page.Source{Queries: querytest.Func(func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		if spec.Refresh {
 			refreshes.Add(1)
 		}
 		return inspectedShop(), nil
-	}}
+	})}
 	site := serve(t, source, noon)
 	tab := browser.NewTab(t)
 	tab.Open(site.url + "/inspection?namespace=shop")

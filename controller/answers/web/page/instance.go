@@ -18,24 +18,8 @@ import (
 
 const needsRole = "To see statements and blockers, you need the ClusterRole mooring-diagnose in this namespace."
 
-// Period is a part of a pod's history. It answers a query of that type.
-type Period struct {
-	// Instance is the pod's present state.
-	Instance Instance `json:"instance"`
-	// Others are the pod's further servers.
-	Others []Instance `json:"others,omitempty"`
-	// Reply has the servers that ran in the period.
-	query.Reply
-	// Incidents has those of the whole history.
-	Incidents []query.Instance `json:"incidents,omitempty"`
-	// Peers are the addresses of the database's members, which are not clients.
-	Peers []string `json:"peers,omitempty"`
-	// Restricted is true if the user may see only metrics.
-	Restricted bool `json:"-"`
-}
-
-// server returns the named server, or else the first one with data.
-func (p *Period) server(name string) query.Instance {
+// serverIn returns the named server, or else the first one with data.
+func serverIn(p *query.PodPeriod, name string) query.Instance {
 	i := slices.IndexFunc(p.Instances, func(in query.Instance) bool { return in.Name == name })
 	if i < 0 {
 		i = slices.IndexFunc(p.Instances, func(in query.Instance) bool { return in.Diagnosis.Value != nil })
@@ -51,7 +35,7 @@ type instancePage struct {
 	view
 	// axis is the view without the time before the history starts.
 	axis                view
-	period              *Period
+	period              *query.PodPeriod
 	shown, earlier      query.Instance
 	reply               *agentpb.DiagnoseReply
 	steps, earlierSteps []guard.Step
@@ -65,22 +49,22 @@ func (s Source) instancePage(ctx context.Context, r request) (Main, error) {
 		return Main{}, err
 	}
 
-	var earlier *Period
+	var earlier *query.PodPeriod
 	var earlierErr error
 	var comparison g.Node
 	var wg sync.WaitGroup
 	if v.compare != "" {
 		wg.Go(func() { comparison = s.comparedVerdict(ctx, v) })
-		wg.Go(func() { earlier, earlierErr = s.Period(ctx, v.namespace, v.compared().spec()) })
+		wg.Go(func() { earlier, earlierErr = query.KindPeriod.Ask(ctx, s.Queries, v.namespace, v.compared().spec()) })
 	}
 
-	period, err := s.Period(ctx, v.namespace, v.spec())
+	period, err := query.KindPeriod.Ask(ctx, s.Queries, v.namespace, v.spec())
 	wg.Wait()
 	if err != nil {
 		return Main{}, err
 	}
 
-	p := newInstancePage(v, period, period.server(v.server))
+	p := newInstancePage(v, period, serverIn(period, v.server))
 	p.comparison = comparison
 	if earlierErr != nil {
 		p.earlier.Error = earlierErr.Error()
@@ -90,7 +74,7 @@ func (s Source) instancePage(ctx context.Context, r request) (Main, error) {
 	return v.main(v.pod, p.draw()), nil
 }
 
-func newInstancePage(v view, period *Period, shown query.Instance) *instancePage {
+func newInstancePage(v view, period *query.PodPeriod, shown query.Instance) *instancePage {
 	if e := shown.Diagnosis.Value.GetExplain(); e.GetWidened() {
 		v = v.widenedTo(e.GetFrom().AsTime(), e.GetTo().AsTime())
 	}
@@ -106,8 +90,8 @@ func newInstancePage(v view, period *Period, shown query.Instance) *instancePage
 }
 
 // instance returns the present state of the shown server.
-func (p *instancePage) instance() Instance {
-	if i := slices.IndexFunc(p.period.Others, func(x Instance) bool { return x.Server == p.shown.Name }); i >= 0 {
+func (p *instancePage) instance() query.InstanceState {
+	if i := slices.IndexFunc(p.period.Others, func(x query.InstanceState) bool { return x.Server == p.shown.Name }); i >= 0 {
 		return p.period.Others[i]
 	}
 	return p.period.Instance
@@ -124,8 +108,8 @@ func (p *instancePage) unmeasured() (total, atEnd time.Duration) {
 	return time.Duration(length-covered) * time.Second, time.Duration(length-end) * time.Second
 }
 
-func (p *instancePage) compareWith(earlier *Period) {
-	p.earlier = earlier.server(p.shown.Name)
+func (p *instancePage) compareWith(earlier *query.PodPeriod) {
+	p.earlier = serverIn(earlier, p.shown.Name)
 	p.earlierSteps = stepsOf(p.earlier.Diagnosis.Value, p.axis.compared().from, earlier.Peers)
 }
 
@@ -197,7 +181,7 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 	if len(findings) > 0 && isProblem(findings[0]) {
 		first = findings[0]
 	}
-	var present Instance
+	var present query.InstanceState
 	if p.live || first == nil && p.now.Sub(p.to) < stepInterval {
 		present = p.instance()
 	}
@@ -224,7 +208,7 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 		}
 	// The fleet learns of a finding's end a step later.
 	case present.Trouble != "" && (!present.Finding || first == nil):
-		level, title = present.health(), present.Trouble
+		level, title = healthOf(&present), present.Trouble
 	case len(p.steps) == 0:
 		level, title = agentpb.HealthUnknown, "No measurements are available"
 	case missingAtEnd > time.Minute:
@@ -274,7 +258,7 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 }
 
 // diagnosed returns what the agent has concluded, because the absence of findings on the page is no evidence.
-func (p *instancePage) diagnosed(own *agentpb.Verdict, present Instance) verdicts.Verdict {
+func (p *instancePage) diagnosed(own *agentpb.Verdict, present query.InstanceState) verdicts.Verdict {
 	switch {
 	case own.GetValue() == agentpb.VerdictHealthy:
 		return verdicts.Good(p.pod, own.GetValue())

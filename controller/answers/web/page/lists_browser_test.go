@@ -13,12 +13,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // largeFleet has 600 instances in pairs. The last one is idle, and has the most memory.
 func largeFleet(_ context.Context, f *page.Fleet) error {
 	for i := range 600 {
-		x := page.Instance{
+		x := query.InstanceState{
 			Namespace: "shop", Pod: fmt.Sprint("db-", i), Database: fmt.Sprint("d", i/2), Health: "ok",
 			Trend: []float32{float32(600 - i)}, Figures: guard.Figures{guard.MemoryInUse: float64(i << 20)},
 		}
@@ -72,7 +73,7 @@ func TestAnUpdateKeepsTheFocusOnItsRowInABrowser(t *testing.T) {
 	var sick atomic.Int32
 	source := page.Source{Fleet: func(_ context.Context, f *page.Fleet) error {
 		for i := range int32(4) {
-			x := page.Instance{Namespace: "shop", Pod: fmt.Sprint("db-", i), Health: "ok"}
+			x := query.InstanceState{Namespace: "shop", Pod: fmt.Sprint("db-", i), Health: "ok"}
 			if i == sick.Load() {
 				x.Trouble = "it is slow"
 			}

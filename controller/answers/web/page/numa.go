@@ -11,7 +11,6 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 func numaPath(namespace, pod string) string {
@@ -19,12 +18,12 @@ func numaPath(namespace, pod string) string {
 }
 
 // numaSection is the part of a node's page that has the memory of each instance on each NUMA node.
-func (s Source) numaSection(ctx context.Context, n *Node) g.Node {
+func (s Source) numaSection(ctx context.Context, n *query.NodeState) g.Node {
 	if n.Trouble != "" {
 		return nil
 	}
 
-	reply, err := ask[query.NUMA](ctx, s, "", v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryNUMA, Node: n.Name})
+	reply, err := query.KindNUMA.Ask(ctx, s.Queries, "", query.NUMARequest{Node: n.Name})
 	if err != nil {
 		return h.Section(h.H2(g.Text("NUMA placement")), empty("The placement is unknown: "+err.Error()))
 	}
@@ -34,12 +33,12 @@ func (s Source) numaSection(ctx context.Context, n *Node) g.Node {
 // numaPage has the cost of each migration of one instance, with the commands that start it.
 func (s Source) numaPage(ctx context.Context, r request) (Main, error) {
 	pod := r.part("pod")
-	reply, err := ask[query.NUMA](ctx, s, r.part("namespace"), v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryNUMA, Pod: pod})
+	reply, err := query.KindNUMA.Ask(ctx, s.Queries, r.part("namespace"), query.NUMARequest{Pod: pod})
 	if err != nil {
 		return Main{}, err
 	}
 
-	own := &Instance{Namespace: r.part("namespace"), Pod: pod}
+	own := &query.InstanceState{Namespace: r.part("namespace"), Pod: pod}
 	body := g.Group{h.Header(h.Class("title"), h.H1(h.A(h.Href(instancePath(own)), text(pod)), g.Text("NUMA placement")))}
 	for _, m := range reply.Machines {
 		body = append(body, h.Section(h.H2(text("Machine "+m.Name)), drawMachine(m)))

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -28,14 +29,14 @@ func TestPagesShowRemoteMemoryAndTheCostOfMigrations(t *testing.T) {
 			Migrations:  []query.Migration{{To: 0, Cost: "migrating 3Gi takes about 9s"}, {To: 1, Cost: "it takes about 4h", NeedsForce: true}},
 		}},
 	}
-	source := Source{Query: func(_ context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	source := Source{Queries: querytest.Func(func(_ context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		if spec.Type == v1alpha1.QueryNodes {
-			return []Node{{Name: "n1"}}, nil
+			return []query.NodeState{{Name: "n1"}}, nil
 		}
 
 		require.Contains(t, []string{"//n1", "shop/orders-0/"}, namespace+"/"+spec.Pod+"/"+spec.Node)
 		return query.NUMA{Machines: []query.Machine{machine}}, nil
-	}}
+	})}
 
 	for path, wanted := range map[string][]string{
 		"/nodes/n1":                     {"Remote memory", "96Gi", "3Gi", `href="instances/shop/orders-0/numa"`, "&lt;b&gt;widened"},

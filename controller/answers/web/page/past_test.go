@@ -10,12 +10,13 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 func TestAWidenedPeriodSaysSo(t *testing.T) {
 	from := noon.Add(-20 * time.Minute)
 	to := noon.Add(-10 * time.Minute)
-	source := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	source := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		r.Explain.From = timestamppb.New(from)
 		r.Explain.To = timestamppb.New(to)
 		r.Explain.Widened = true
@@ -27,7 +28,7 @@ func TestAWidenedPeriodSaysSo(t *testing.T) {
 }
 
 func TestADatabasesCardLeadsWithTheCause(t *testing.T) {
-	member := page.Instance{Namespace: "shop", Database: "ledger", Finding: true}
+	member := query.InstanceState{Namespace: "shop", Database: "ledger", Finding: true}
 	gateway := member
 	gateway.Pod = "pooler"
 	gateway.Gateway = true
@@ -41,7 +42,7 @@ func TestADatabasesCardLeadsWithTheCause(t *testing.T) {
 	shard.Trouble = "a lock is held"
 
 	source := page.Source{Fleet: func(_ context.Context, f *page.Fleet) error {
-		f.Instances = []page.Instance{gateway, shard}
+		f.Instances = []query.InstanceState{gateway, shard}
 		return nil
 	}}
 	require.Regexp(t, `2 instances\s*A lock is held`, textAt(t, source, "/"))

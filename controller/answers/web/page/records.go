@@ -81,17 +81,17 @@ func (s Source) recordsPage(ctx context.Context, r request) (Main, error) {
 		return emptyInput(recordsTitle, v.searchForm(f), "Enter a namespace to search its records."), nil
 	}
 
-	search := func(ctx context.Context, spec v1alpha1.DiagnosticQuerySpec) (*query.Records, error) {
-		return ask[query.Records](ctx, s, v.namespace, spec)
+	search := func(ctx context.Context, spec query.RecordsRequest) (*query.Records, error) {
+		return query.KindRecords.Ask(ctx, s.Queries, v.namespace, spec)
 	}
 
-	requested := spec.DeepCopy()
+	requested := spec.Clone()
 	requested.Records.Cursor = f.text("cursor")
 	if len(spec.Records.GroupBy) > 0 {
 		requested.Records.Limit = v1alpha1.MaxRecords
 	}
 
-	reply, err := search(ctx, *requested)
+	reply, err := search(ctx, requested)
 	if err != nil {
 		return failedInput(recordsTitle, v.searchForm(f), err), nil
 	}

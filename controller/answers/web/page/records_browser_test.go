@@ -23,6 +23,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/rig"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -84,7 +85,7 @@ func searchStored(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec
 
 func openRecords(t *testing.T, parameters string) *browser.Tab {
 	tab := browser.NewTab(t)
-	tab.Open(serve(t, page.Source{Query: searchStored, Namespace: "shop"}, noon).url + "/records" + parameters)
+	tab.Open(serve(t, page.Source{Queries: querytest.Func(searchStored), Namespace: "shop"}, noon).url + "/records" + parameters)
 	return tab
 }
 
@@ -167,8 +168,8 @@ func TestTheSearchKeepsAWrongInputAndAcceptsWhatItPrintsInABrowser(t *testing.T)
 }
 
 func TestAnAuditFindingOpensItsRecordsInABrowser(t *testing.T) {
-	source := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) { r.Explain.Findings[0].Kind = "sensitive-access" })
-	source.Query = searchStored
+	source := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) { r.Explain.Findings[0].Kind = "sensitive-access" })
+	source.Queries = besidePeriods(source, searchStored)
 
 	tab := browser.NewTab(t)
 	tab.Open(serve(t, source, noon).url + ordersPath)

@@ -11,7 +11,6 @@ import (
 	g "maragu.dev/gomponents"
 
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // downloadLink exports the whole search, whichever of its pages is shown.
@@ -24,7 +23,7 @@ func (p *recordsPage) downloadLink(format string) g.Node {
 
 // download writes each page of the search as it arrives, so that a large export needs no more memory than a small one.
 func (p *recordsPage) download(
-	ctx context.Context, format string, search query.RecordSource, spec v1alpha1.DiagnosticQuerySpec,
+	ctx context.Context, format string, search query.RecordSource, spec query.RecordsRequest,
 ) (Main, error) {
 	m := Main{File: "records-" + p.namespace + "-" + p.to.Format("20060102-1504") + "." + format}
 	switch format {
@@ -40,7 +39,7 @@ func (p *recordsPage) download(
 	return m, nil
 }
 
-func writeRecordsCSV(ctx context.Context, w io.Writer, search query.RecordSource, spec v1alpha1.DiagnosticQuerySpec) error {
+func writeRecordsCSV(ctx context.Context, w io.Writer, search query.RecordSource, spec query.RecordsRequest) error {
 	// Without a byte order mark, Excel does not read the file as UTF-8.
 	if _, err := io.WriteString(w, "\ufeff"); err != nil {
 		return err
@@ -51,7 +50,7 @@ func writeRecordsCSV(ctx context.Context, w io.Writer, search query.RecordSource
 }
 
 // writeRecordsJSON writes a query.Records whose first field is the records.
-func writeRecordsJSON(ctx context.Context, w io.Writer, search query.RecordSource, spec v1alpha1.DiagnosticQuerySpec) error {
+func writeRecordsJSON(ctx context.Context, w io.Writer, search query.RecordSource, spec query.RecordsRequest) error {
 	if _, err := io.WriteString(w, `{"records":[`); err != nil {
 		return err
 	}

@@ -25,11 +25,11 @@ type searchField struct {
 	// rare fields are folded while they are empty.
 	rare bool
 	// read copies a value that is not empty to the query.
-	read func(f *form, spec *v1alpha1.DiagnosticQuerySpec)
+	read func(f *form, spec *query.RecordsRequest)
 }
 
 func searchFields() []searchField {
-	type spec = v1alpha1.DiagnosticQuerySpec
+	type spec = query.RecordsRequest
 	return []searchField{
 		{name: "database", label: "Database", read: func(f *form, s *spec) { s.Database = f.name("database") }},
 		{name: "kind", label: "Kind", read: func(f *form, s *spec) { s.Records.Kinds = listOf(f.text("kind")) }},
@@ -81,9 +81,8 @@ func firstWord(text string) string {
 }
 
 // searchSpec reads the search of a view. It tries each field alone, so that the form can say which one is wrong.
-func (v view) searchSpec(f *form) v1alpha1.DiagnosticQuerySpec {
-	spec := v.spec()
-	spec.Type = v1alpha1.QueryRecords
+func (v view) searchSpec(f *form) query.RecordsRequest {
+	spec := query.RecordsRequest{PeriodRequest: v.spec()}
 	spec.Records = &v1alpha1.RecordSearch{
 		Slowest:   f.text("order") == "slowest",
 		Execution: f.exactTime("execution"),
@@ -96,7 +95,7 @@ func (v view) searchSpec(f *form) v1alpha1.DiagnosticQuerySpec {
 		}
 		field.read(f, &spec)
 
-		alone := v1alpha1.DiagnosticQuerySpec{Records: &v1alpha1.RecordSearch{}}
+		alone := query.RecordsRequest{Records: &v1alpha1.RecordSearch{}}
 		field.read(f, &alone)
 		if _, err := query.RecordFilter(alone); err != nil {
 			f.reject(field.name, err.Error())

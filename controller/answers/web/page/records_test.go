@@ -23,7 +23,7 @@ import (
 func searchRecords(t *testing.T, address string) (body string, sent v1alpha1.DiagnosticQuerySpec) {
 	s := shop()
 	s.Namespace = "shop"
-	s.Query = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+	s.Queries = besidePeriods(s, func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		r := query.Record{Member: "orders-0", Shard: markup, Probable: true}
 		r.Record.Value = &agentpb.Record{
 			Pod: "orders-0", Time: timestamppb.New(noon.Add(-1500 * time.Microsecond)), Duration: durationpb.New(time.Second),
@@ -37,7 +37,7 @@ func searchRecords(t *testing.T, address string) (body string, sent v1alpha1.Dia
 			Path:    &query.Path{Steps: []query.Record{r}, Unknown: []query.UnknownStep{{Name: "shard s2", Reason: "no record"}}},
 			Members: []query.SearchedMember{{Name: "orders-1", Error: markup, Notes: []string{markup}}},
 		}, nil
-	}
+	})
 	u, err := url.Parse(address)
 	require.NoError(t, err)
 	m, err := s.Page(t.Context(), u, noon)
@@ -53,7 +53,7 @@ func searchRecords(t *testing.T, address string) (body string, sent v1alpha1.Dia
 func TestRecordsAreSearchedAndLeadToTheirExecution(t *testing.T) {
 	body, spec := searchRecords(t, "/records?database=orders&min=500ms&user=ann&tag=route%3D/pay&order=slowest&since=6h")
 	require.Equal(t, v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryRecords, Database: "orders", At: &metav1.Time{Time: noon}, WindowSeconds: 6 * 3600, Records: &v1alpha1.RecordSearch{
+		Type: v1alpha1.QueryRecords, Database: "orders", At: &metav1.Time{Time: noon.Local()}, WindowSeconds: 6 * 3600, Records: &v1alpha1.RecordSearch{
 			MinMicroseconds: 500_000, User: "ann", Tags: []string{"route=/pay"}, Slowest: true,
 		},
 	}, spec)
@@ -101,7 +101,7 @@ func TestASearchByTraceIDDoesNotInheritAPeriod(t *testing.T) {
 }
 
 func TestAnIncidentOpensTheRulesThatItCounts(t *testing.T) {
-	s := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	s := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		f := r.Explain.Findings[0]
 		f.Kind = "sensitive-access"
 		f.Evidence = []string{

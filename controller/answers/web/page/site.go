@@ -2,22 +2,19 @@ package page
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/url"
 	"time"
 
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // Source reads what one user may see.
 type Source struct {
 	// Fleet fills in the instances, before any filter but f.Namespace.
-	Fleet  func(ctx context.Context, f *Fleet) error
-	Period func(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*Period, error)
-	// Query answers any other query with its reply, or with the JSON of that. An empty namespace selects all.
-	Query  func(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error)
-	Drills Drills
+	Fleet   func(ctx context.Context, f *Fleet) error
+	Queries query.Client
+	Drills  Drills
 	// Namespace is the one that pages show by default, if any.
 	Namespace string
 }
@@ -39,28 +36,4 @@ func (s Source) Page(ctx context.Context, u *url.URL, now time.Time) (Main, erro
 
 	r.now = now.Truncate(time.Second)
 	return found.page(s, ctx, r)
-}
-
-// ask sends a query whose reply is a T.
-func ask[T any](ctx context.Context, s Source, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*T, error) {
-	answer, err := s.Query(ctx, namespace, spec)
-	if err != nil {
-		return nil, err
-	}
-
-	reply, isTyped := answer.(*T)
-	if isTyped {
-		return reply, nil
-	}
-
-	encoded, err := json.Marshal(answer)
-	if err != nil {
-		return nil, fmt.Errorf("encode the reply: %w", err)
-	}
-
-	reply = new(T)
-	if err := json.Unmarshal(encoded, reply); err != nil {
-		return nil, fmt.Errorf("decode the reply: %w", err)
-	}
-	return reply, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -26,7 +27,7 @@ const (
 )
 
 // blocked is a period that ends in a lock wait. Before today, it has half the calls.
-func blocked(spec v1alpha1.DiagnosticQuerySpec) *page.Period {
+func blocked(spec v1alpha1.DiagnosticQuerySpec) *query.PodPeriod {
 	end, rate, length := noon, 200.0, time.Duration(spec.WindowSeconds)*time.Second/30
 	if spec.At != nil {
 		end = spec.At.Time
@@ -65,15 +66,15 @@ func blocked(spec v1alpha1.DiagnosticQuerySpec) *page.Period {
 			Load: 1 / float64(i+1), CallsPerSecond: rate * float64(i), Mean: durationpb.New(110131268 * time.Microsecond),
 		})
 	}
-	p := &page.Period{Instance: page.Instance{Namespace: "shop", Pod: spec.Pod, Role: markup}}
+	p := &query.PodPeriod{Instance: query.InstanceState{Namespace: "shop", Pod: spec.Pod, Role: markup}}
 	p.Instances = []query.Instance{{Name: spec.Pod, Diagnosis: query.Message[*agentpb.DiagnoseReply]{Value: r}}}
 	return p
 }
 
-func shop(edits ...func(*page.Period, *agentpb.DiagnoseReply)) page.Source {
+func shop(edits ...func(*query.PodPeriod, *agentpb.DiagnoseReply)) page.Source {
 	return page.Source{
 		Fleet: func(_ context.Context, f *page.Fleet) error {
-			f.Instances = []page.Instance{
+			f.Instances = []query.InstanceState{
 				{Namespace: "shop", Pod: "cache-0", Engine: "redis", Site: "east", Health: "ok"},
 				{Namespace: "shop", Pod: "fresh-0", Engine: "redis", Site: "west", Role: markup},
 				{Namespace: "shop", Pod: "ledger-0", Engine: "mysql", Health: "ok", Trouble: "it is not pinned"},
@@ -81,16 +82,17 @@ func shop(edits ...func(*page.Period, *agentpb.DiagnoseReply)) page.Source {
 			}
 			return nil
 		},
-		Query: func(context.Context, string, v1alpha1.DiagnosticQuerySpec) (any, error) {
-			return nil, errors.New("the shop has no reply to this query")
-		},
-		Period: func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
+		Queries: querytest.Func(func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+			if spec.Type != v1alpha1.QueryPeriod {
+				return nil, errors.New("the shop has no reply to this query")
+			}
+
 			p := blocked(spec)
 			for _, edit := range edits {
 				edit(p, p.Instances[0].Diagnosis.Value)
 			}
 			return p, nil
-		},
+		}),
 	}
 }
 
@@ -132,7 +134,7 @@ func TestInstancePageStartsWithTheAnswer(t *testing.T) {
 }
 
 func TestATypedFindingIsShownWhateverItsWords(t *testing.T) {
-	text := textAt(t, shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	text := textAt(t, shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		f := r.Explain.Findings[0]
 		f.Digest, f.Advice = "00c0ffee00c0ffee", []*agentpb.AdviceStep{{Action: "end-blocker", Argument: "KILL 41"}}
 		f.ChainLines, f.Evidence = 1, []string{"in other words", "blocker: not part of the chain"}
@@ -144,7 +146,7 @@ func TestATypedFindingIsShownWhateverItsWords(t *testing.T) {
 
 func TestAStatementInTheAdviceCanBeCopied(t *testing.T) {
 	const ddl = "CREATE INDEX ON orders (customer);"
-	source := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	source := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		f := r.Explain.Findings[0]
 		f.Next = "review and run " + ddl + " see its plans"
 		f.Advice = []*agentpb.AdviceStep{{Action: "create-index", Argument: ddl}, {Action: "see-plan", Argument: "d0"}}
@@ -154,39 +156,39 @@ func TestAStatementInTheAdviceCanBeCopied(t *testing.T) {
 
 func TestVerdictClaimsOnlyWhatIsKnown(t *testing.T) {
 	type reply = agentpb.DiagnoseReply
-	for want, edit := range map[string]func(*page.Period, *reply){
-		"OKNo problems found in this period": func(_ *page.Period, r *reply) { r.Explain.Findings[0].Severity = "notice" },
-		"OKNo problems found now.*Earlier: 2 statements": func(_ *page.Period, r *reply) {
+	for want, edit := range map[string]func(*query.PodPeriod, *reply){
+		"OKNo problems found in this period": func(_ *query.PodPeriod, r *reply) { r.Explain.Findings[0].Severity = "notice" },
+		"OKNo problems found now.*Earlier: 2 statements": func(_ *query.PodPeriod, r *reply) {
 			r.Explain.Findings[0].Until = timestamppb.New(noon)
 		},
-		"UnknownNo measurements after 11:40:00": func(_ *page.Period, r *reply) { r.Explain, r.Steps = nil, r.Steps[:20] },
-		"UnknownNo measurements.*no agent":      func(p *page.Period, _ *reply) { p.Instances[0] = query.Instance{Error: "no agent"} },
-		"CriticalThe pod is not ready": func(p *page.Period, r *reply) {
+		"UnknownNo measurements after 11:40:00": func(_ *query.PodPeriod, r *reply) { r.Explain, r.Steps = nil, r.Steps[:20] },
+		"UnknownNo measurements.*no agent":      func(p *query.PodPeriod, _ *reply) { p.Instances[0] = query.Instance{Error: "no agent"} },
+		"CriticalThe pod is not ready": func(p *query.PodPeriod, r *reply) {
 			r.Explain.Findings[0].Severity, p.Instance.Health, p.Instance.Trouble = "warning", "critical", "the pod is not ready"
 		},
-		"UnknownStatements are not measured.*Next step: run doctor": func(_ *page.Period, r *reply) {
+		"UnknownStatements are not measured.*Next step: run doctor": func(_ *query.PodPeriod, r *reply) {
 			r.Explain.Findings = nil
 			r.Explain.Verdict = &agentpb.Verdict{Value: "unknown", Reason: "statements are not measured", Next: "run doctor"}
 		},
-		"OKNo problems found.*Evidence: clients are served": func(_ *page.Period, r *reply) {
+		"OKNo problems found.*Evidence: clients are served": func(_ *query.PodPeriod, r *reply) {
 			r.Explain.Findings, r.Explain.Verdict = nil, &agentpb.Verdict{Value: "healthy", Reason: "clients are served"}
 		},
-		"UnknownNot diagnosed yet": func(p *page.Period, r *reply) { r.Explain, p.Instance.Health = nil, "unknown" },
-		"Errors/sunknown":          func(_ *page.Period, r *reply) { r.Steps[3].Unread.Encrypted = r.Steps[3].Calls },
+		"UnknownNot diagnosed yet": func(p *query.PodPeriod, r *reply) { r.Explain, p.Instance.Health = nil, "unknown" },
+		"Errors/sunknown":          func(_ *query.PodPeriod, r *reply) { r.Steps[3].Unread.Encrypted = r.Steps[3].Calls },
 	} {
 		require.Regexp(t, want, textAt(t, shop(edit), ordersPath))
 	}
 }
 
 func TestAnOutageIsNotExportedAsHealthy(t *testing.T) {
-	for want, edit := range map[string]func(*page.Period, *agentpb.DiagnoseReply){
-		"UnknownNo measurements after 11:40:00": func(_ *page.Period, r *agentpb.DiagnoseReply) { r.Steps = r.Steps[:20] },
-		"Unknown.*20 min were not measured":     func(_ *page.Period, r *agentpb.DiagnoseReply) { r.Steps = r.Steps[10:] },
-		"CriticalDownNext step": func(p *page.Period, _ *agentpb.DiagnoseReply) {
-			p.Others = []page.Instance{{Server: "orders-0", Health: "critical", Trouble: "down"}}
+	for want, edit := range map[string]func(*query.PodPeriod, *agentpb.DiagnoseReply){
+		"UnknownNo measurements after 11:40:00": func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) { r.Steps = r.Steps[:20] },
+		"Unknown.*20 min were not measured":     func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) { r.Steps = r.Steps[10:] },
+		"CriticalDownNext step": func(p *query.PodPeriod, _ *agentpb.DiagnoseReply) {
+			p.Others = []query.InstanceState{{Server: "orders-0", Health: "critical", Trouble: "down"}}
 		},
 	} {
-		s := shop(edit, func(_ *page.Period, r *agentpb.DiagnoseReply) { r.Explain = nil })
+		s := shop(edit, func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) { r.Explain = nil })
 		require.Regexp(t, want, textAt(t, s, ordersPath+"?export=html&from=2026-03-01T11:00&to=2026-03-01T12:00"))
 	}
 }
@@ -197,7 +199,7 @@ func TestAStatementHasTheLoadOfItsRow(t *testing.T) {
 
 func TestAnOpenedIncidentComesFirst(t *testing.T) {
 	start := noon.Add(-20 * time.Minute)
-	s := shop(func(_ *page.Period, r *agentpb.DiagnoseReply) {
+	s := shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		r.Digests[0].Id = "00c0ffee00c0ffee"
 		r.Explain.Findings = append(r.Explain.Findings, &agentpb.Finding{
 			Kind: "slow", Severity: "warning", Title: "slower: digest 00c0ffee00c0ffee", Since: timestamppb.New(start),
@@ -208,16 +210,16 @@ func TestAnOpenedIncidentComesFirst(t *testing.T) {
 
 func TestComparisonWithAnEarlierPeriod(t *testing.T) {
 	s := shop()
-	s.Query = answering(slowerOrders())
+	s.Queries = besidePeriods(s, answering(slowerOrders()))
 	require.Regexp(t, "Worse.*takes 9 ms.*against the week beforeOpen the comparison.*Calls/s200 .was 100..*week before",
 		textAt(t, s, ordersPath+"?compare=week"))
 
-	s.Period = func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
+	s.Queries = querytest.Func(func(_ context.Context, _ string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
 		if spec.At != nil {
 			return nil, errors.New(noon.Sub(spec.At.Time).String() + " is too early")
 		}
 		return blocked(spec), nil
-	}
+	})
 	require.Regexp(t, "nothing to compare with: 24h0m0s is too early.*select c29", textAt(t, s, ordersPath+"?compare=day"))
 }
 
@@ -244,5 +246,17 @@ func TestNamesAndTextsAreNotMarkup(t *testing.T) {
 		if m.File != "" {
 			require.NotRegexp(t, `(href|src|action)="|url\(`, b.String(), "an export refers to nothing else")
 		}
+	}
+}
+
+// besidePeriods lets others answer all queries of a source but those of type Period.
+func besidePeriods(s page.Source, others querytest.Func) querytest.Func {
+	periods := s.Queries.(querytest.Func)
+
+	return func(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
+		if spec.Type == v1alpha1.QueryPeriod {
+			return periods(ctx, namespace, spec)
+		}
+		return others(ctx, namespace, spec)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 const (
@@ -181,13 +181,8 @@ func (v view) compared() view {
 	return v.between(to.Add(-v.length()), to)
 }
 
-func (v view) spec() v1alpha1.DiagnosticQuerySpec {
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryPeriod, Pod: v.pod, Digest: v.digest, WindowSeconds: int32(v.length().Seconds()),
-	}
-	if v.database != "" {
-		spec.Type, spec.Database = v1alpha1.QueryDatabase, v.database
-	}
+func (v view) spec() query.PeriodRequest {
+	spec := query.PeriodRequest{Pod: v.pod, Database: v.database, Digest: v.digest, WindowSeconds: int32(v.length().Seconds())}
 	if !v.live {
 		spec.At = &metav1.Time{Time: v.to}
 	}
@@ -198,7 +193,7 @@ func (v view) path() string {
 	if v.search != nil {
 		return recordsPath
 	}
-	path := instancePath(&Instance{Namespace: v.namespace, Pod: v.pod})
+	path := instancePath(&query.InstanceState{Namespace: v.namespace, Pod: v.pod})
 	if v.database != "" {
 		path = "databases/" + url.PathEscape(v.namespace) + "/" + url.PathEscape(v.database)
 	}

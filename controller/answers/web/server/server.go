@@ -10,15 +10,13 @@ import (
 	"net/url"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
 	"github.com/mooring-dev/mooring/agent/api/transport"
-	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
-	"github.com/mooring-dev/mooring/controller/answers/responder"
+	"github.com/mooring-dev/mooring/controller/answers"
+	"github.com/mooring-dev/mooring/controller/answers/overview"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/cluster/fleet"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
 
@@ -31,27 +29,14 @@ const (
 	maxFormBytes = 32 << 10
 )
 
-// Agents reads the status of the node agents and counts them by connection state.
-type Agents interface {
-	diagnosis.Agents
-	Status(node string) (fleet.Status, error)
-	Count() map[string]int
-}
-
-// Liveness knows which instances appear dead; see policy.Liveness.
-type Liveness interface {
-	Suspicion(pod types.UID) string
-}
-
 // Leader returns the name of the leader, or "" if it is unknown, and whether that is this controller.
 type Leader func() (name string, self bool)
 
 // Server serves the web UI.
 type Server struct {
-	// Queries are the handlers of DiagnosticQueries, which also answer the pages.
-	Queries map[v1alpha1.QueryType]responder.Handler
-
-	reader Reader
+	answers query.Client
+	// reader has the parts of pages that no query has.
+	reader overview.Reader
 	auth   *authenticator
 	leader Leader
 	// namespace is where the controller runs.
@@ -67,13 +52,13 @@ type Server struct {
 }
 
 // NewServer returns a Server. It uses config to create its own clients for access reviews.
-func NewServer(config *rest.Config, reader Reader, leader Leader, namespace string, log *slog.Logger) (*Server, error) {
+func NewServer(config *rest.Config, service *answers.Service, leader Leader, namespace string, log *slog.Logger) (*Server, error) {
 	auth, err := newAuthenticator(config, time.Now)
 	if err != nil {
 		return nil, err
 	}
 	return &Server{
-		reader: reader, auth: auth, leader: leader, namespace: namespace,
+		answers: service, reader: service.Overview, auth: auth, leader: leader, namespace: namespace,
 		log: log, now: time.Now, streams: make(chan struct{}, maxStreams), every: liveEvery, updates: make(slots, maxUpdates),
 	}, nil
 }

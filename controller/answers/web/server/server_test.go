@@ -22,10 +22,11 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
+	"github.com/mooring-dev/mooring/controller/answers"
 	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
-	"github.com/mooring-dev/mooring/controller/answers/responder"
+	"github.com/mooring-dev/mooring/controller/answers/overview"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -41,6 +42,7 @@ type site struct {
 	agents  *fakeAgents
 	clock   time.Time
 	web     *Server
+	table   *answers.Table
 	url     string
 	reviews int
 	leader  string
@@ -109,15 +111,19 @@ func newSite(t *testing.T) *site {
 	}
 	now := func() time.Time { return s.clock }
 	inv := inventory.New(s.kube, s.agents, inventory.AgentLocation{Namespace: "mooring-system", Selector: labels.Everything()})
-	reader := Reader{Kube: s.kube, Agents: s.agents, Inventory: inv, Liveness: policy.NewLiveness(nil, inv, now)}
-	reader.Gateways = &diagnosis.GatewayComparer{Service: reader.diagnosis()}
+	diagnoses := diagnosis.Service{Inventory: inv, Agents: s.agents}
+	reader := overview.Reader{Kube: s.kube, Agents: s.agents, Inventory: inv, Liveness: policy.NewLiveness(nil, inv, now)}
+	reader.Gateways = &diagnosis.GatewayComparer{Service: diagnoses}
+
+	s.table = answers.NewTable("mooring-system")
+	answers.Bind(s.table, query.KindFleet, reader.Fleet)
+	answers.Bind(s.table, query.KindNodes, reader.Nodes)
+	answers.Bind(s.table, query.KindPeriod, reader.Period)
+	answers.Bind(s.table, query.KindDatabase, diagnoses.Database)
+	answers.Bind(s.table, query.KindRecords, diagnoses.RecordsPage)
+
 	s.web = &Server{
-		reader: reader,
-		Queries: map[v1alpha1.QueryType]responder.Handler{
-			v1alpha1.QueryNodes:    reader.Answer,
-			v1alpha1.QueryDatabase: reader.Answer,
-			v1alpha1.QueryRecords:  reader.diagnosis().HandleRecords,
-		},
+		reader: reader, answers: s.table,
 		namespace: "mooring-system", log: slog.New(slog.DiscardHandler), now: now,
 		leader:  func() (string, bool) { return s.leader, s.leader == "" },
 		updates: make(slots, maxUpdates), streams: make(chan struct{}, 1), every: 5 * time.Millisecond,
@@ -334,24 +340,6 @@ func TestAFailedRollbackIsTheVerdict(t *testing.T) {
 	_, body, _ := s.get("db", "/experiments/db/lag")
 	require.Regexp(t, `Verdict: Failed.*A qdisc was left.*Rollback verified.*<td>no</td>.*says bad">RecoveryVerified`, body)
 	require.NotContains(t, body, "chaos abort", "it is over")
-}
-
-func TestWebPagesShowUnreadErrorsAsUnknown(t *testing.T) {
-	current := &agentpb.Traffic{Unread: &agentpb.Unread{}}
-	for name, c := range map[string]struct {
-		errors  *float64
-		traffic *agentpb.Traffic
-		unknown bool
-	}{
-		"read":   {new(0.0), current, false},
-		"unread": {nil, current, true},
-	} {
-		f := guard.Figures{}
-		addMeasurements(f, &agentpb.Instance{
-			Load: &agentpb.Load{StatementsPerSecond: new(100.0), ErrorsPerSecond: c.errors}, Traffic: c.traffic,
-		})
-		require.Equal(t, c.unknown, guard.Errors.Text(f) == "unknown", name)
-	}
 }
 
 func TestCompatPages(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const help = `capacity shows CPU, memory and storage as requested, as limited and as used at the peak. It says what fills
@@ -93,18 +92,7 @@ func (o options) run(ctx context.Context, c *plugin.Client) error {
 }
 
 func fetch(ctx context.Context, c *plugin.Client, s *plugin.Session, pool string, allNamespaces bool) (*query.Capacity, error) {
-	namespace := c.QueryNamespace(ctx, s, allNamespaces)
-
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type:          v1alpha1.QueryCapacity,
-		Pool:          pool,
-		AllNamespaces: allNamespaces,
-	}
-
-	result := &query.Capacity{}
-	err := c.Query(ctx, s, namespace, spec, result)
-
-	return result, err
+	return query.KindCapacity.Ask(ctx, c.Queries(s), s.QueryScope(allNamespaces), query.CapacityRequest{Pool: pool})
 }
 
 func queryError(c *plugin.Client, err error) error {

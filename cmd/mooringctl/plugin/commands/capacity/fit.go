@@ -45,17 +45,9 @@ func askPod(ctx context.Context, c *plugin.Client, pod string, size *v1alpha1.Fi
 		return err
 	}
 
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryFit,
-		Pod:  pod,
-		Pool: pool,
-		Fit:  size,
-	}
-	reply := &query.Fit{}
-
-	err = ask(ctx, c, s, s.Namespace, spec, reply)
+	reply, err := query.KindFit.Ask(ctx, c.Queries(s), s.Namespace, query.FitRequest{Pod: pod, Pool: pool, Fit: size})
 	if err != nil {
-		return err
+		return queryError(c, err)
 	}
 
 	result := reply.Conclude(query.ScopeOf(s.Namespace, pool), "pod "+screen.OneLine(pod))

@@ -8,7 +8,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 func askLoss(ctx context.Context, c *plugin.Client, without, pool string) error {
@@ -21,25 +20,16 @@ func askLoss(ctx context.Context, c *plugin.Client, without, pool string) error 
 		return err
 	}
 
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type:          v1alpha1.QueryLoss,
-		Without:       without,
-		Pool:          pool,
-		AllNamespaces: c.AllNamespaces || pool != "" && c.Namespace == "",
-	}
+	allNamespaces := c.AllNamespaces || pool != "" && c.Namespace == ""
 
-	namespace := c.QueryNamespace(ctx, s, spec.AllNamespaces)
-
-	reply := &query.Losses{}
-
-	err = ask(ctx, c, s, namespace, spec, reply)
+	reply, err := query.KindLoss.Ask(ctx, c.Queries(s), s.QueryScope(allNamespaces), query.LossRequest{Without: without, Pool: pool})
 	if err != nil {
-		return err
+		return queryError(c, err)
 	}
 
-	result := reply.Conclude(scopeOf(s, spec.AllNamespaces, pool), c.Namespace != "")
+	result := reply.Conclude(scopeOf(s, allNamespaces, pool), c.Namespace != "")
 
-	err = c.Print(reply, func() error { return printLosses(c, reply, spec.AllNamespaces) })
+	err = c.Print(reply, func() error { return printLosses(c, reply, allNamespaces) })
 	if err != nil {
 		return err
 	}

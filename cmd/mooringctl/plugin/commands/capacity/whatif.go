@@ -1,14 +1,12 @@
 package capacity
 
 import (
-	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const whatIfHelp = `With a POD, it says where that pod can grow or move, and why not elsewhere. With -f, it places the pods of new
@@ -67,13 +65,4 @@ func (w *whatIf) run(cmd *cobra.Command, c *plugin.Client, args []string, pool s
 	}
 
 	return askPod(cmd.Context(), c, strings.TrimPrefix(strings.TrimSpace(args[0]), "pod/"), size, pool)
-}
-
-func ask(ctx context.Context, c *plugin.Client, s *plugin.Session, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
-	err := c.Query(ctx, s, namespace, spec, reply)
-	if err != nil {
-		return queryError(c, err)
-	}
-
-	return nil
 }

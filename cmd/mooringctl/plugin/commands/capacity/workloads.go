@@ -67,16 +67,11 @@ func askWorkloads(ctx context.Context, c *plugin.Client, path, pool string) erro
 		return err
 	}
 
-	spec := v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryFit,
-		Pool: pool,
-		Fit:  &v1alpha1.FitRequest{Workloads: string(encoded)},
-	}
-	reply := &query.Fit{}
+	request := query.FitRequest{Pool: pool, Fit: &v1alpha1.FitRequest{Workloads: string(encoded)}}
 
-	err = ask(ctx, c, s, target.Namespace, spec, reply)
+	reply, err := query.KindFit.Ask(ctx, c.Queries(s), target.Namespace, request)
 	if err != nil {
-		return err
+		return queryError(c, err)
 	}
 
 	file.checkPriorityClasses(ctx, c, s)

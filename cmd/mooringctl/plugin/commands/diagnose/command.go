@@ -13,19 +13,18 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // request is one invocation of a command.
 type request struct {
 	*plugin.Client
 	session *plugin.Session
-	spec    v1alpha1.DiagnosticQuerySpec
+	spec    query.PeriodRequest
 }
 
 // command adds the selection of instances to cmd.
-func command(c *plugin.Client, t v1alpha1.QueryType, cmd *cobra.Command, run func(context.Context, *request) error) *cobra.Command {
-	r := &request{Client: c, spec: v1alpha1.DiagnosticQuerySpec{Type: t}}
+func command(c *plugin.Client, cmd *cobra.Command, run func(context.Context, *request) error) *cobra.Command {
+	r := &request{Client: c}
 	cmd.Long += "\n\nWithout POD and --policy, it covers the namespace. It requires the ClusterRole mooring-diagnose there."
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.Flags().StringVar(&r.spec.Policy, "policy", "", "select the instances of this DatabasePolicy or database")
@@ -50,18 +49,17 @@ func command(c *plugin.Client, t v1alpha1.QueryType, cmd *cobra.Command, run fun
 	return cmd
 }
 
-func (r *request) send(ctx context.Context) (*query.Reply, error) {
-	reply := &query.Reply{}
-	return reply, r.do(ctx, reply)
+// ask sends a query about the user's namespace.
+func ask[Request, Reply any](ctx context.Context, r *request, kind query.Kind[Request, Reply], spec Request) (Reply, error) {
+	reply, err := kind.Ask(ctx, r.Queries(r.session), r.session.Namespace, spec)
+	return reply, r.APIError(strings.ToLower(string(kind.Type)), err)
 }
 
-func (r *request) do(ctx context.Context, reply any) error {
-	return r.APIError(strings.ToLower(string(r.spec.Type)), r.Query(ctx, r.session, r.session.Namespace, r.spec, reply))
-}
-
-// show sends the query and prints the reply, as the given sections unless -o is set.
-func (r *request) show(ctx context.Context, sections func(*query.Reply) []string) error {
-	reply, err := r.send(ctx)
+// show sends a query and prints the reply, as the given sections unless -o is set.
+func show[Request any](
+	ctx context.Context, r *request, kind query.Kind[Request, *query.Reply], spec Request, sections func(*query.Reply) []string,
+) error {
+	reply, err := ask(ctx, r, kind, spec)
 	if err != nil {
 		return err
 	}

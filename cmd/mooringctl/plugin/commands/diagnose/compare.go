@@ -35,6 +35,7 @@ var figures = regexp.MustCompile(`[0-9.]+`)
 // compareFlags are those of the command compare.
 type compareFlags struct {
 	periods
+	spec    query.CompareRequest
 	guards  []string
 	watch   bool
 	timeout time.Duration
@@ -44,7 +45,7 @@ type compareFlags struct {
 
 // NewCompareCommand returns the compare command.
 func NewCompareCommand(c *plugin.Client) *cobra.Command {
-	r := &request{Client: c, spec: v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryCompare}}
+	r := &request{Client: c}
 	f := &compareFlags{}
 
 	cmd := &cobra.Command{
@@ -74,7 +75,7 @@ func NewCompareCommand(c *plugin.Client) *cobra.Command {
 	}
 
 	flags := cmd.Flags()
-	flags.StringVar(&r.spec.Policy, "policy", "", "select the instances of this DatabasePolicy or database")
+	flags.StringVar(&f.spec.Policy, "policy", "", "select the instances of this DatabasePolicy or database")
 	f.periods.addFlags(cmd)
 	flags.StringArrayVar(&f.guards, "guard", nil,
 		"additional limit for the later period, as for chaos run: max-p99=150% (or 50ms), max-errors=0.1%,\n"+
@@ -90,7 +91,7 @@ func (f *compareFlags) apply(r *request, args []string) error {
 	switch {
 	case r.AllNamespaces:
 		return plugin.Invalidf("compare does not support --all-namespaces: select one with -n")
-	case len(args) > 0 && r.spec.Policy != "":
+	case len(args) > 0 && f.spec.Policy != "":
 		return plugin.Invalidf("name the database either as an argument or with --policy")
 	case !slices.Contains([]string{"text", "json", "html", reports.FormatJUnit}, f.format):
 		return plugin.Invalidf("invalid --output %q: use text, html, json or junit", f.format)
@@ -107,9 +108,9 @@ func (f *compareFlags) apply(r *request, args []string) error {
 		}
 
 		if isPod {
-			r.spec.Pod = name
+			f.spec.Pod = name
 		} else {
-			r.spec.Database = name
+			f.spec.Database = name
 		}
 	}
 
@@ -119,8 +120,8 @@ func (f *compareFlags) apply(r *request, args []string) error {
 		}
 	}
 
-	r.spec.Compare = &v1alpha1.ComparisonRequest{Guards: f.guards}
-	return f.periods.apply(&r.spec, r.Now())
+	f.spec.Compare = &v1alpha1.ComparisonRequest{Guards: f.guards}
+	return f.periods.apply(&f.spec, r.Now())
 }
 
 func (f *compareFlags) run(ctx context.Context, r *request) error {
@@ -153,7 +154,7 @@ func (f *compareFlags) await(ctx context.Context, r *request) (_ *query.Comparis
 		deadline = time.After(f.timeout)
 	}
 
-	if f.watch && r.spec.Compare.Kind != "" {
+	if f.watch && f.spec.Compare.Kind != "" {
 		err := f.awaitRecord(ctx, r, deadline)
 		if err != nil {
 			return nil, false, err
@@ -163,8 +164,7 @@ func (f *compareFlags) await(ctx context.Context, r *request) (_ *query.Comparis
 	var latest *query.Comparison
 	var progress string
 	for failures := 0; ; {
-		result := &query.Comparison{}
-		err := r.do(ctx, result)
+		result, err := ask(ctx, r, query.KindCompare, f.spec)
 		if err == nil {
 			latest = result
 			failures = 0
@@ -181,9 +181,9 @@ func (f *compareFlags) await(ctx context.Context, r *request) (_ *query.Comparis
 		}
 
 		// A later change must not take the place of the one that was found.
-		if r.spec.Compare.Change == nil && r.spec.Compare.Kind != "" && !latest.Change.IsZero() {
-			r.spec.Compare.Change = &metav1.Time{Time: latest.Change}
-			r.spec.Compare.Kind = comparison.AnyKind
+		if f.spec.Compare.Change == nil && f.spec.Compare.Kind != "" && !latest.Change.IsZero() {
+			f.spec.Compare.Change = &metav1.Time{Time: latest.Change}
+			f.spec.Compare.Kind = comparison.AnyKind
 		}
 
 		// A line that differs only in its figures is not repeated.
@@ -208,12 +208,11 @@ func (f *compareFlags) await(ctx context.Context, r *request) (_ *query.Comparis
 func (f *compareFlags) awaitRecord(ctx context.Context, r *request, deadline <-chan time.Time) error {
 	recent := r.Now().Add(-comparison.MaxRecordLag)
 	for waited := time.Duration(0); waited < comparison.MaxRecordLag; waited += trend.Step {
-		result := &query.Comparison{}
-		err := r.do(ctx, result)
+		result, err := ask(ctx, r, query.KindCompare, f.spec)
 		if err != nil && !strings.Contains(err.Error(), comparison.ErrNotRecorded.Error()) {
 			return err
 		}
-		if result.Change.After(recent) {
+		if err == nil && result.Change.After(recent) {
 			return nil
 		}
 

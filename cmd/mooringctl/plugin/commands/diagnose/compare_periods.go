@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/specflags"
 	"github.com/mooring-dev/mooring/controller/answers/comparison"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -49,7 +50,7 @@ func (p *periods) addFlags(cmd *cobra.Command) {
 // hasLength reports whether the user has chosen when the later period ends.
 func (p *periods) hasLength() bool { return p.since.Given || p.after != "" }
 
-func (p *periods) apply(spec *v1alpha1.DiagnosticQuerySpec, now time.Time) error {
+func (p *periods) apply(spec *query.CompareRequest, now time.Time) error {
 	if p.before != "" || p.after != "" {
 		return p.applyRanges(spec.Compare, now)
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const (
@@ -25,7 +24,7 @@ const (
 // NewCommand returns the diagnose command.
 func NewCommand(c *plugin.Client) *cobra.Command {
 	var w window
-	cmd := command(c, v1alpha1.QueryDiagnose, &cobra.Command{
+	cmd := command(c, &cobra.Command{
 		Use:   "diagnose [POD]",
 		Short: "Show what slows a database down, with evidence and next steps",
 		Long: "diagnose prints the findings and blockers of each instance, and compares gateways and data nodes. For\n" +
@@ -40,7 +39,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 		if c.Format == "html" {
 			return r.exportHTML(ctx)
 		}
-		return r.show(ctx, r.diagnosis)
+		return show(ctx, r, query.KindDiagnose, r.spec, r.diagnosis)
 	})
 	w.addFlags(cmd, defaultWindow)
 	return cmd

@@ -9,7 +9,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // maxExported limits the pods in one file.
@@ -23,16 +22,15 @@ func (r *request) exportHTML(ctx context.Context) error {
 	}
 	spec, end := r.spec, r.Now()
 
-	spec.Type = v1alpha1.QueryPeriod
 	if spec.At != nil {
 		end = spec.At.Time
 	}
 
-	var periods []*page.Period
+	var periods []*query.PodPeriod
 	var missing []string
 	for _, spec.Pod = range pods {
-		p := &page.Period{}
-		if err := r.pageData(ctx, spec, p); err != nil {
+		p, err := ask(ctx, r, query.KindPeriod, spec)
+		if err != nil {
 			return err
 		}
 		periods, missing = append(periods, p), append(missing, failures(&p.Reply)...)
@@ -49,9 +47,8 @@ func (r *request) selectedPods(ctx context.Context) (pods []string, _ error) {
 		return []string{r.spec.Pod}, nil
 	}
 	// This is the smallest reply that also has the pods that were deleted since.
-	spec, reply := r.spec, query.Reply{}
-	spec.Type = v1alpha1.QueryIncidents
-	if err := r.pageData(ctx, spec, &reply); err != nil {
+	reply, err := ask(ctx, r, query.KindIncidents, r.spec)
+	if err != nil {
 		return nil, err
 	}
 	for _, in := range reply.Instances {
@@ -66,8 +63,4 @@ func (r *request) selectedPods(ctx context.Context) (pods []string, _ error) {
 	}
 
 	return pods, nil
-}
-
-func (r *request) pageData(ctx context.Context, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
-	return r.APIError("diagnose", r.Query(ctx, r.session, r.session.Namespace, spec, reply))
 }

@@ -11,13 +11,12 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // NewIncidentsCommand returns the incidents command.
 func NewIncidentsCommand(c *plugin.Client) *cobra.Command {
 	var w window
-	cmd := command(c, v1alpha1.QueryIncidents, &cobra.Command{
+	cmd := command(c, &cobra.Command{
 		Use:   "incidents [POD]",
 		Short: "List past and ongoing incidents",
 		Long: "incidents lists each episode of a warning or critical finding, also of pods that have moved or were\n" +
@@ -27,7 +26,7 @@ func NewIncidentsCommand(c *plugin.Client) *cobra.Command {
 		if err := w.apply(r); err != nil {
 			return err
 		}
-		return r.show(ctx, r.incidents)
+		return show(ctx, r, query.KindIncidents, r.spec, r.incidents)
 	})
 	w.addFlags(cmd, day)
 	return cmd

@@ -11,7 +11,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // NewQueryPlanCommand returns the query-plan command.
@@ -26,7 +25,7 @@ func NewQueryPlanCommand(c *plugin.Client) *cobra.Command {
 		Example: "  " + c.Name + " query-plan -n shop orders-0 3f1c9a0b7d2e4c56",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			r := &request{Client: c, spec: v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryPlan, Digest: args[1]}}
+			r := &request{Client: c, spec: query.PeriodRequest{Digest: args[1]}}
 			r.spec.Pod = strings.TrimPrefix(args[0], "pod/")
 			switch {
 			case c.AllNamespaces:
@@ -42,7 +41,7 @@ func NewQueryPlanCommand(c *plugin.Client) *cobra.Command {
 				return err
 			}
 
-			reply, err := r.send(cmd.Context())
+			reply, err := ask(cmd.Context(), r, query.KindPlan, query.PlanRequest{Pod: r.spec.Pod, Digest: r.spec.Digest})
 			if err != nil {
 				return err
 			}

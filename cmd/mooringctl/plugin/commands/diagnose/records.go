@@ -30,7 +30,7 @@ type recordFlags struct {
 // NewRecordsCommand returns the records command.
 func NewRecordsCommand(c *plugin.Client) *cobra.Command {
 	var f recordFlags
-	cmd := command(c, v1alpha1.QueryRecords, &cobra.Command{
+	cmd := command(c, &cobra.Command{
 		Use:   "records [POD]",
 		Short: "Search slow, failed and audited executions, and follow one from its gateway to its shard",
 		Long: "records searches what the agents keep of single executions: slow and failed statements, DDL, privilege\n" +
@@ -46,12 +46,13 @@ func NewRecordsCommand(c *plugin.Client) *cobra.Command {
 			return err
 		}
 
+		search := query.RecordsRequest{PeriodRequest: r.spec, Records: &f.search}
 		show := r.printRecords
 		if r.Format == "csv" {
 			show = r.exportRecords
 		}
 
-		reply, err := show(ctx, f.limit)
+		reply, err := show(ctx, search, f.limit)
 		if err != nil {
 			return err
 		}
@@ -103,38 +104,36 @@ func (f *recordFlags) apply(r *request) error {
 		f.search.Execution = &metav1.MicroTime{Time: at}
 	}
 	f.search.MinMicroseconds = f.minDuration.Microseconds()
-	r.spec.Digest, r.spec.Records = f.digest, &f.search
-	if _, err := query.RecordFilter(r.spec); err != nil {
+	r.spec.Digest = f.digest
+
+	_, err := query.RecordFilter(query.RecordsRequest{PeriodRequest: r.spec, Records: &f.search})
+	if err != nil {
 		return plugin.Invalidf("%v", err)
 	}
 	return nil
 }
 
 // askRecords is a query.RecordSource. The timeout applies to each page.
-func (r *request) askRecords(ctx context.Context, spec v1alpha1.DiagnosticQuerySpec) (*query.Records, error) {
-	forPage := *r
-	forPage.spec = spec
-
-	page := &query.Records{}
-	return page, forPage.do(ctx, page)
+func (r *request) askRecords(ctx context.Context, spec query.RecordsRequest) (*query.Records, error) {
+	return ask(ctx, r, query.KindRecords, spec)
 }
 
-func (r *request) exportRecords(ctx context.Context, limit int) (*query.Records, error) {
+func (r *request) exportRecords(ctx context.Context, search query.RecordsRequest, limit int) (*query.Records, error) {
 	bar := screen.NewBar(r.ErrOut)
 	defer bar.Close()
 
 	// Rows on a terminal show the progress themselves.
 	toTerminal := screen.NewBar(r.Out).Terminal()
 
-	return query.ExportCSV(ctx, r.Out, r.askRecords, r.spec, limit, func(written, total int) {
+	return query.ExportCSV(ctx, r.Out, r.askRecords, search, limit, func(written, total int) {
 		if !toTerminal && written < total {
 			bar.Show(screen.Progress{Percent: 100 * written / total, Step: fmt.Sprintf("%d of %d records", written, total)})
 		}
 	})
 }
 
-func (r *request) printRecords(ctx context.Context, limit int) (*query.Records, error) {
-	reply, err := query.AllRecords(ctx, r.askRecords, r.spec, limit)
+func (r *request) printRecords(ctx context.Context, search query.RecordsRequest, limit int) (*query.Records, error) {
+	reply, err := query.AllRecords(ctx, r.askRecords, search, limit)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 type top struct {
@@ -44,7 +43,7 @@ type sample struct {
 // NewTopCommand returns the top command.
 func NewTopCommand(c *plugin.Client) *cobra.Command {
 	t := &top{}
-	cmd := command(c, v1alpha1.QueryTop, &cobra.Command{
+	cmd := command(c, &cobra.Command{
 		Use:   "top [POD]",
 		Short: "Show live load, top statements and waits",
 		Long: "top shows the screen of `mooringctl top` for instances on any node. LOAD is the average number of active\n" +
@@ -85,7 +84,7 @@ func (t *top) run(ctx context.Context, r *request) error {
 		t.spec.WindowSeconds = int32(minWindow.Seconds())
 	}
 
-	reply, err := t.send(ctx)
+	reply, err := ask(ctx, t.request, query.KindTop, t.spec)
 	if err != nil {
 		return err
 	}
@@ -120,7 +119,7 @@ func (t *top) stored(ctx context.Context) error {
 	if err := t.window.apply(t.request); err != nil {
 		return err
 	}
-	reply, err := t.send(ctx)
+	reply, err := ask(ctx, t.request, query.KindTop, t.spec)
 	if err != nil {
 		return err
 	}
@@ -177,7 +176,7 @@ func (t *top) keep(reply *query.Reply) {
 // next returns a frame. A key press soon after a sample only sorts it again.
 func (t *top) next(ctx context.Context, sort string) (screen.Frame, error) {
 	if time.Since(t.now.at) >= t.interval/2 {
-		reply, err := t.send(ctx)
+		reply, err := ask(ctx, t.request, query.KindTop, t.spec)
 		if err != nil {
 			return screen.Frame{}, err
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const indexPlanHelp = `index-plan weighs the tracked statements of all members and shards of a database. It lists the indexes
@@ -37,7 +36,7 @@ func NewIndexPlanCommand(c *plugin.Client) *cobra.Command {
 				return plugin.Invalidf("index-plan does not support --all-namespaces: select one with -n")
 			}
 
-			spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryIndexes, Policy: policy, Refresh: !cached}
+			spec := query.AuditRequest{Policy: policy, Refresh: !cached}
 			plans, err := fetchIndexPlans(cmd.Context(), c, spec)
 			if err != nil {
 				return err
@@ -56,17 +55,19 @@ func NewIndexPlanCommand(c *plugin.Client) *cobra.Command {
 }
 
 // fetchIndexPlans waits for the readings that it has requested. The agents end those after ten minutes.
-func fetchIndexPlans(ctx context.Context, c *plugin.Client, spec v1alpha1.DiagnosticQuerySpec) (*query.IndexPlans, error) {
+func fetchIndexPlans(ctx context.Context, c *plugin.Client, spec query.AuditRequest) (*query.IndexPlans, error) {
 	s, err := c.Open()
 	if err != nil {
 		return nil, err
 	}
 
 	notice := "waiting for the agents, which limit their load on the servers; --cached shows the latest results"
-	return poll(ctx, c, spec, notice, func(spec v1alpha1.DiagnosticQuerySpec) (*query.IndexPlans, bool, error) {
-		plans := &query.IndexPlans{}
-		err := c.Query(ctx, s, s.Namespace, spec, plans)
-		return plans, plans.Running, c.APIError("index-plan", err)
+	return poll(ctx, c, spec, notice, func(spec query.AuditRequest) (*query.IndexPlans, bool, error) {
+		plans, err := query.KindIndexes.Ask(ctx, c.Queries(s), s.Namespace, spec)
+		if err != nil {
+			return nil, false, c.APIError("index-plan", err)
+		}
+		return plans, plans.Running, nil
 	})
 }
 

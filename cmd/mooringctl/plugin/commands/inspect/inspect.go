@@ -15,7 +15,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 const help = `inspect checks each database cluster and gives it a score from 0 to 100: the weighted share of the checks that
@@ -87,21 +86,28 @@ func fetch(ctx context.Context, c *plugin.Client, o options) (*query.Inspection,
 	if err != nil {
 		return nil, err
 	}
-	namespace := c.QueryNamespace(ctx, s, c.AllNamespaces)
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryInspect, Policy: o.policy, AllNamespaces: c.AllNamespaces}
-	if o.audit {
-		spec.Type, spec.Refresh = v1alpha1.QueryAudit, !o.cached && !c.AllNamespaces
+
+	namespace := s.QueryScope(c.AllNamespaces)
+	explain := func(err error) error { return c.APIError("inspect", fmt.Errorf("%w%s", err, c.NamespaceHint())) }
+
+	if !o.audit {
+		result, err := query.KindInspect.Ask(ctx, c.Queries(s), namespace, query.PolicyRequest{Policy: o.policy})
+		if err != nil {
+			return nil, explain(err)
+		}
+		return result, nil
 	}
+
+	spec := query.AuditRequest{Policy: o.policy, Refresh: !o.cached && !c.AllNamespaces}
 	if o.since > 0 {
 		spec.ChangesSince = new(metav1.NewTime(time.Now().Add(-o.since)))
 	}
 
 	notice := "waiting for the agents, which read large servers slowly; --cached shows the latest results"
-	return poll(ctx, c, spec, notice, func(spec v1alpha1.DiagnosticQuerySpec) (*query.Inspection, bool, error) {
-		result := &query.Inspection{}
-		err := c.Query(ctx, s, namespace, spec, result)
+	return poll(ctx, c, spec, notice, func(spec query.AuditRequest) (*query.Inspection, bool, error) {
+		result, err := query.KindAudit.Ask(ctx, c.Queries(s), namespace, spec)
 		if err != nil {
-			return nil, false, c.APIError("inspect", fmt.Errorf("%w%s", err, c.NamespaceHint()))
+			return nil, false, explain(err)
 		}
 		return result, result.Running, nil
 	})

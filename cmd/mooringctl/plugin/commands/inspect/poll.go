@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // pollInterval is the pause between two queries while servers are being read.
@@ -14,8 +14,8 @@ const pollInterval = time.Second
 
 // poll sends a query. If that requests a refresh, poll prints the notice and repeats the query until the agents have
 // finished. They end a reading after ten minutes.
-func poll[T any](ctx context.Context, c *plugin.Client, spec v1alpha1.DiagnosticQuerySpec, notice string,
-	send func(v1alpha1.DiagnosticQuerySpec) (reply *T, running bool, err error)) (*T, error) {
+func poll[T any](ctx context.Context, c *plugin.Client, spec query.AuditRequest, notice string,
+	send func(query.AuditRequest) (reply *T, running bool, err error)) (*T, error) {
 	wait := spec.Refresh
 	for {
 		reply, running, err := send(spec)

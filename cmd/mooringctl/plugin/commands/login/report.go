@@ -12,7 +12,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/deploy/probes"
 )
 
@@ -50,9 +49,8 @@ type featureReport struct {
 }
 
 func (s *setup) query(ctx context.Context) (*query.Login, error) {
-	checked := &query.Login{}
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryLogin, Policy: s.policy.Name}
-	if err := s.Query(ctx, s.session, s.policy.Namespace, spec, checked); err != nil {
+	checked, err := query.KindLogin.Ask(ctx, s.Queries(s.session), s.policy.Namespace, query.PolicyRequest{Policy: s.policy.Name})
+	if err != nil {
 		return nil, s.APIError("check the login", err)
 	}
 	return checked, nil

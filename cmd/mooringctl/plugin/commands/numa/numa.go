@@ -15,12 +15,11 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // NewCommand returns the numa command.
 func NewCommand(c *plugin.Client) *cobra.Command {
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryNUMA}
+	var spec query.NUMARequest
 	cmd := &cobra.Command{
 		Use:   "numa [POD]",
 		Short: "Show the instances and remote memory of each NUMA node, and the cost of a migration",
@@ -36,8 +35,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 				spec.Pod = strings.TrimPrefix(args[0], "pod/")
 			}
 			spec.Node = strings.TrimPrefix(spec.Node, "node/")
-			spec.AllNamespaces = c.AllNamespaces
-			if spec.AllNamespaces && (spec.Node == "" || spec.Pod != "" || spec.Policy != "") {
+			if c.AllNamespaces && (spec.Node == "" || spec.Pod != "" || spec.Policy != "") {
 				return plugin.Invalidf("with --all-namespaces, numa shows one machine: specify --machine, and no pod or policy")
 			}
 			return run(cmd.Context(), c, spec)
@@ -49,15 +47,14 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 	return cmd
 }
 
-func run(ctx context.Context, c *plugin.Client, spec v1alpha1.DiagnosticQuerySpec) error {
+func run(ctx context.Context, c *plugin.Client, spec query.NUMARequest) error {
 	s, err := c.Open()
 	if err != nil {
 		return err
 	}
-	namespace := c.QueryNamespace(ctx, s, spec.AllNamespaces)
 
-	var reply query.NUMA
-	if err := c.Query(ctx, s, namespace, spec, &reply); err != nil {
+	reply, err := query.KindNUMA.Ask(ctx, c.Queries(s), s.QueryScope(c.AllNamespaces), spec)
+	if err != nil {
 		return c.APIError("numa", err)
 	}
 

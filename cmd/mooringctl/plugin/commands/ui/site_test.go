@@ -22,7 +22,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
-	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -36,7 +35,7 @@ func (shopOnly) Create(_ context.Context, o client.Object, _ ...client.CreateOpt
 	if q.Namespace != "shop" {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "diagnosticqueries"}, "", errors.New("no role"))
 	}
-	q.Status.Reply, err = query.Seal(q.Spec.PublicKey, []page.Instance{{Namespace: "shop", Pod: "orders-0"}})
+	q.Status.Reply, err = query.Seal(q.Spec.PublicKey, []query.InstanceState{{Namespace: "shop", Pod: "orders-0"}})
 	return err
 }
 
@@ -89,7 +88,7 @@ func wholeFleet(t *testing.T) client.WithWatch {
 			o.Status.Allowed = true
 		case *v1alpha1.DiagnosticQuery:
 			require.True(t, o.Namespace == "mooring-system" && o.Spec.AllNamespaces)
-			o.Status.Reply, err = query.Seal(o.Spec.PublicKey, []page.Node{{Name: "n1", Pool: "core"}})
+			o.Status.Reply, err = query.Seal(o.Spec.PublicKey, []query.NodeState{{Name: "n1", Pool: "core"}})
 		}
 		return err
 	}

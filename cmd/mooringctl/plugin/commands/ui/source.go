@@ -11,7 +11,6 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // source gets the data of the pages with the user's credentials: drills from their objects, and the rest with DiagnosticQueries.
@@ -28,8 +27,7 @@ type source struct {
 func (s *source) pages() page.Source {
 	return page.Source{
 		Fleet:     s.fleet,
-		Period:    s.period,
-		Query:     s.query,
+		Queries:   s,
 		Drills:    s,
 		Namespace: s.defaultNamespace(),
 	}
@@ -43,29 +41,27 @@ func (s *source) defaultNamespace() string {
 	return s.session.Namespace
 }
 
-func (s *source) fleet(ctx context.Context, f *page.Fleet) error {
-	spec := v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryFleet, AllNamespaces: s.client.AllNamespaces}
-	if spec.AllNamespaces {
-		return s.send(ctx, s.client.SystemNamespace, spec, &f.Instances)
+func (s *source) fleet(ctx context.Context, f *page.Fleet) (err error) {
+	namespace := ""
+	if !s.client.AllNamespaces {
+		f.Namespace = cmp.Or(f.Namespace, s.session.Namespace)
+		f.OneNamespace = true
+		namespace = f.Namespace
 	}
-	f.Namespace, f.OneNamespace = cmp.Or(f.Namespace, s.session.Namespace), true
-	return s.send(ctx, f.Namespace, spec, &f.Instances)
+
+	f.Instances, err = query.KindFleet.Ask(ctx, s, namespace, query.FleetRequest{})
+	return err
 }
 
-func (s *source) period(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
-	p := &page.Period{}
-	return p, s.send(ctx, namespace, spec, p)
-}
+// Send implements query.Client.
+func (s *source) Send(ctx context.Context, call query.Call) error {
+	spec, err := call.Spec()
+	if err != nil {
+		return err
+	}
 
-func (s *source) query(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	spec.AllNamespaces = namespace == ""
-	var reply json.RawMessage
-	err := s.send(ctx, cmp.Or(namespace, s.client.SystemNamespace), spec, &reply)
-	return reply, err
-}
-
-func (s *source) send(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec, reply any) error {
-	encoded, _ := json.Marshal(spec) // Do reports the error
+	namespace := cmp.Or(call.Namespace, s.client.SystemNamespace)
+	encoded, _ := json.Marshal(spec) // it was decoded from JSON
 	key := namespace + string(encoded)
 	if spec.Refresh {
 		defer s.replies.Clear() // what the servers have just answered replaces them
@@ -74,7 +70,10 @@ func (s *source) send(ctx context.Context, namespace string, spec v1alpha1.Diagn
 	cached, ok := s.replies.Load(key)
 	if !ok {
 		var fresh json.RawMessage
-		err := s.client.Query(ctx, s.session, namespace, spec, &fresh)
+		raw := call
+		raw.Reply = &fresh
+
+		err := s.client.Queries(s.session).Send(ctx, raw)
 		if _, rejected := errors.AsType[query.ReplyError](err); rejected {
 			return err
 		}
@@ -85,5 +84,5 @@ func (s *source) send(ctx context.Context, namespace string, spec v1alpha1.Diagn
 		s.replies.Store(key, fresh)
 		time.AfterFunc(refresh-time.Second, func() { s.replies.Delete(key) })
 	}
-	return json.Unmarshal(cached.(json.RawMessage), reply)
+	return json.Unmarshal(cached.(json.RawMessage), call.Reply)
 }

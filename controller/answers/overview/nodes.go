@@ -1,4 +1,4 @@
-package server
+package overview
 
 import (
 	"cmp"
@@ -9,18 +9,18 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 )
 
-// machines returns the nodes that have an agent, without their instances. An empty name selects all.
-func (r Reader) machines(ctx context.Context, only string) ([]page.Node, error) {
+// Machines returns the nodes that have an agent, without their instances. An empty name selects all.
+func (r Reader) Machines(ctx context.Context, only string) ([]query.NodeState, error) {
 	names, err := r.Inventory.AgentNodes(ctx, func(pod *corev1.Pod) bool { return only == "" || pod.Spec.NodeName == only })
 	if err != nil {
 		return nil, err
 	}
 
-	var all []page.Node
+	var all []query.NodeState
 	for _, name := range names {
 		s, err := r.Agents.Status(name)
 		n := machine(name, s.Reply)
@@ -51,9 +51,11 @@ func (r Reader) conflictingPools(ctx context.Context, node string) ([]string, er
 	return names, nil
 }
 
-// nodes answers a query of that type. The instances are those of the fleet, so that they include the ones that are down.
-func (r Reader) nodes(ctx context.Context, only string) ([]page.Node, error) {
-	all, err := r.machines(ctx, only)
+// Nodes is Machines with their instances. The instances are those of the fleet, so that they include the ones that are down.
+func (r Reader) Nodes(ctx context.Context, _ string, request query.NodesRequest) ([]query.NodeState, error) {
+	only := request.Node
+
+	all, err := r.Machines(ctx, only)
 	if err != nil {
 		return nil, err
 	}
@@ -74,18 +76,18 @@ func (r Reader) nodes(ctx context.Context, only string) ([]page.Node, error) {
 		}
 		if _, known := positions[x.Node]; !known {
 			positions[x.Node] = len(all)
-			all = append(all, page.Node{Name: x.Node, Trouble: "no agent runs on this node"})
+			all = append(all, query.NodeState{Name: x.Node, Trouble: "no agent runs on this node"})
 		}
 		r.place(&all[positions[x.Node]], x)
 	}
 
-	slices.SortFunc(all, func(a, b page.Node) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b query.NodeState) int { return cmp.Compare(a.Name, b.Name) })
 	return all, nil
 }
 
 // place adds an instance to its node, without its metrics.
-func (r Reader) place(n *page.Node, x page.Instance) {
-	listed := page.Instance{
+func (r Reader) place(n *query.NodeState, x query.InstanceState) {
+	listed := query.InstanceState{
 		Namespace: x.Namespace,
 		Pod:       x.Pod,
 		Server:    x.Server,
@@ -95,7 +97,7 @@ func (r Reader) place(n *page.Node, x page.Instance) {
 		Faults:    x.Faults,
 	}
 
-	zone := slices.IndexFunc(n.Zones, func(z page.Zone) bool { return strconv.Itoa(z.ID) == x.Zone })
+	zone := slices.IndexFunc(n.Zones, func(z query.NUMANodeState) bool { return strconv.Itoa(z.ID) == x.Zone })
 	if len(n.Zones) == 1 {
 		zone = 0
 	}
@@ -110,7 +112,7 @@ func (r Reader) place(n *page.Node, x page.Instance) {
 	}
 }
 
-func (r Reader) isReported(x page.Instance) bool {
+func (r Reader) isReported(x query.InstanceState) bool {
 	s, _ := r.Agents.Status(x.Node) // the node has the error
 	return slices.ContainsFunc(s.Reply.GetInstances(), func(in *agentpb.Instance) bool {
 		return in.GetNamespace() == x.Namespace && in.GetPod() == x.Pod
@@ -118,15 +120,15 @@ func (r Reader) isReported(x page.Instance) bool {
 }
 
 // machine takes a nil status for an agent that has never answered.
-func machine(name string, s *agentpb.StatusReply) page.Node {
-	n := page.Node{
+func machine(name string, s *agentpb.StatusReply) query.NodeState {
+	n := query.NodeState{
 		Name:    name,
 		Version: s.GetVersion(),
 		Pool:    s.GetPool().GetNodePool(),
 		Lines:   thresholdsAt(s, nil),
 	}
 	for _, z := range s.GetNodes() {
-		n.Zones = append(n.Zones, page.Zone{
+		n.Zones = append(n.Zones, query.NUMANodeState{
 			ID:    int(z.GetId()),
 			CPUs:  z.GetCpus(),
 			Total: float64(z.GetTotalBytes()),
@@ -138,8 +140,8 @@ func machine(name string, s *agentpb.StatusReply) page.Node {
 }
 
 // thresholdsAt returns the pool thresholds of one NUMA node, or of the whole machine if zone is nil.
-func thresholdsAt(s *agentpb.StatusReply, zone *int32) []page.Line {
-	var all []page.Line
+func thresholdsAt(s *agentpb.StatusReply, zone *int32) []query.Commitment {
+	var all []query.Commitment
 	for _, p := range s.GetPool().GetPlaces() {
 		if (p.NumaNode == nil) != (zone == nil) || zone != nil && *zone != p.GetNumaNode() || p.GetCapacity() <= 0 {
 			continue
@@ -148,7 +150,7 @@ func thresholdsAt(s *agentpb.StatusReply, zone *int32) []page.Line {
 		if what == "cpu" {
 			what = "CPU"
 		}
-		all = append(all, page.Line{What: what, Share: float64(p.GetCommitted()) / float64(p.GetCapacity()), Blue: p.GetBlue(), Yellow: p.GetYellow(), Red: p.GetRed(), Level: p.GetLevel()})
+		all = append(all, query.Commitment{What: what, Share: float64(p.GetCommitted()) / float64(p.GetCapacity()), Blue: p.GetBlue(), Yellow: p.GetYellow(), Red: p.GetRed(), Level: p.GetLevel()})
 	}
 	return all
 }

@@ -1,4 +1,4 @@
-package daemon
+package answers
 
 import (
 	"context"
@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/api/query"
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
@@ -19,14 +19,19 @@ import (
 // agentMetricsTimeout keeps one agent from delaying the reply about the others for long.
 const agentMetricsTimeout = 5 * time.Second
 
-// answerMetrics serves users who may not use pods/proxy, which would reach every port of a node.
-func (c *Controller) answerMetrics(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	if namespace != c.opts.Namespace || spec.Metrics == nil {
-		return nil, errors.New("a query of type Metrics needs spec.metrics, and is accepted only in the controller's namespace")
+// metricsRelay serves users who may not use pods/proxy, which would reach every port of a node.
+type metricsRelay struct {
+	agents *fleet.Fleet
+	own    prometheus.Gatherer
+}
+
+func (m metricsRelay) answer(ctx context.Context, _ string, spec query.MetricsRequest) (query.Metrics, error) {
+	if spec.Metrics == nil {
+		return nil, errors.New("a query of type Metrics needs spec.metrics")
 	}
 
 	if len(spec.Metrics.Nodes) == 0 {
-		text, err := c.ownMetrics(spec.Metrics.Prefixes)
+		text, err := m.ownMetrics(spec.Metrics.Prefixes)
 		return query.Metrics{"": {Text: text}}, err
 	}
 
@@ -35,7 +40,7 @@ func (c *Controller) answerMetrics(ctx context.Context, namespace string, spec v
 
 	texts := make([]query.MetricsText, len(spec.Metrics.Nodes))
 	kube.Parallelize(len(texts), func(i int) {
-		reply, err := c.fleet.Metrics(ctx, spec.Metrics.Nodes[i], &agentpb.MetricsRequest{Prefixes: spec.Metrics.Prefixes})
+		reply, err := m.agents.Metrics(ctx, spec.Metrics.Nodes[i], &agentpb.MetricsRequest{Prefixes: spec.Metrics.Prefixes})
 		if err != nil {
 			texts[i].Error = fleet.Text(err)
 			return
@@ -50,8 +55,8 @@ func (c *Controller) answerMetrics(ctx context.Context, namespace string, spec v
 	return byNode, nil
 }
 
-func (c *Controller) ownMetrics(prefixes []string) (string, error) {
-	all, err := c.registry.Gather()
+func (m metricsRelay) ownMetrics(prefixes []string) (string, error) {
+	all, err := m.own.Gather()
 	if err != nil {
 		return "", err
 	}

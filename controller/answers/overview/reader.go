@@ -1,15 +1,16 @@
-package server
+// Package overview describes the present state of instances and nodes, from the cache and the agents' last status.
+package overview
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -17,9 +18,9 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
-	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/policy"
@@ -33,8 +34,19 @@ const (
 	comparisonTime = 2 * time.Second
 )
 
-// Reader collects the data of the fleet and instance pages, for the Server and for kubectl mooring ui. Callers
-// authorize the user.
+// Agents reads the status of the node agents and counts them by connection state.
+type Agents interface {
+	diagnosis.Agents
+	Status(node string) (fleet.Status, error)
+	Count() map[string]int
+}
+
+// Liveness knows which instances appear dead; see policy.Liveness.
+type Liveness interface {
+	Suspicion(pod types.UID) string
+}
+
+// Reader answers the queries Fleet, Nodes and Period. Callers authorize the user.
 type Reader struct {
 	Kube      *kube.Client
 	Agents    Agents
@@ -45,52 +57,16 @@ type Reader struct {
 	skip func(namespace string) bool
 }
 
-// Answer is the responder.Handler for queries of type Fleet, Nodes, Database and Period.
-func (r Reader) Answer(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {
-	switch spec.Type {
-	case v1alpha1.QueryFleet:
-		return r.fleet(ctx, namespace)
-	case v1alpha1.QueryNodes:
-		if namespace != "" {
-			return nil, errors.New("a query of type Nodes requires spec.allNamespaces")
-		}
-		return r.nodes(ctx, spec.Node)
-	case v1alpha1.QueryDatabase:
-		return r.diagnosis().Database(ctx, namespace, spec)
-	}
-	return r.period(ctx, namespace, spec)
-}
+// Fleet lists the servers of a namespace, or of all, with what only a comparison of gateways and data nodes shows.
+func (r Reader) Fleet(ctx context.Context, namespace string, request query.FleetRequest) ([]query.InstanceState, error) {
+	r.skip = request.Skip
 
-func (r Reader) diagnosis() diagnosis.Service {
-	return diagnosis.Service{Inventory: r.Inventory, Agents: r.Agents}
-}
-
-func (r Reader) period(ctx context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (*page.Period, error) {
-	if namespace == "" || spec.Pod == "" {
-		return nil, errors.New("a query of type Period requires spec.pod")
-	}
-	found, err := r.instances(ctx, namespace, spec.Pod)
-	if err != nil {
-		return nil, err
-	}
-	// A deleted pod still has a history.
-	p := &page.Period{Instance: page.Instance{Namespace: namespace, Pod: spec.Pod, Trouble: "no server is known in this pod"}}
-	if len(found) > 0 {
-		p.Instance, p.Others = found[0], found[1:]
-		p.Peers = r.Inventory.PolicyAddresses(ctx, namespace, p.Instance.Policy)
-	}
-	p.Reply, p.Incidents, err = r.diagnosis().Period(ctx, namespace, spec)
-	return p, err
-}
-
-// fleet is instances with what only a comparison of gateways and data nodes shows.
-func (r Reader) fleet(ctx context.Context, namespace string) ([]page.Instance, error) {
 	all, err := r.instances(ctx, namespace, "")
 	if err != nil {
 		return nil, err
 	}
 
-	byNamespace := map[string][]*page.Instance{}
+	byNamespace := map[string][]*query.InstanceState{}
 	for i := range all {
 		x := &all[i]
 		if x.Gateway && (r.skip == nil || !r.skip(x.Namespace)) {
@@ -114,7 +90,7 @@ func (r Reader) fleet(ctx context.Context, namespace string) ([]page.Instance, e
 }
 
 // addComparison keeps a problem of the gateway's own that is at least as severe.
-func addComparison(x *page.Instance, compared diagnosis.GatewayHealth) {
+func addComparison(x *query.InstanceState, compared diagnosis.GatewayHealth) {
 	x.Database = cmp.Or(x.Database, compared.Database)
 
 	slow := compared.Slow
@@ -129,7 +105,7 @@ func addComparison(x *page.Instance, compared diagnosis.GatewayHealth) {
 }
 
 // instances lists the servers with and without a policy. An empty namespace or pod selects all.
-func (r Reader) instances(ctx context.Context, namespace, pod string) ([]page.Instance, error) {
+func (r Reader) instances(ctx context.Context, namespace, pod string) ([]query.InstanceState, error) {
 	all, err := r.declared(ctx, namespace, pod)
 	if err != nil {
 		return nil, err
@@ -154,16 +130,16 @@ func (r Reader) instances(ctx context.Context, namespace, pod string) ([]page.In
 		x.Site = sites[x.Node]
 	}
 	// A pod is listed once, unless it also has a gateway. Its page leads to all its servers.
-	compare := func(a, b page.Instance) int {
+	compare := func(a, b query.InstanceState) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod), ordering.TrueFirst(!a.Gateway, !b.Gateway))
 	}
-	slices.SortStableFunc(all, func(a, b page.Instance) int {
+	slices.SortStableFunc(all, func(a, b query.InstanceState) int {
 		return cmp.Or(compare(a, b), ordering.TrueFirst(a.Trouble != "", b.Trouble != ""))
 	})
-	return slices.CompactFunc(all, func(a, b page.Instance) bool { return compare(a, b) == 0 }), nil
+	return slices.CompactFunc(all, func(a, b query.InstanceState) bool { return compare(a, b) == 0 }), nil
 }
 
-func (r Reader) declared(ctx context.Context, namespace, pod string) (all []page.Instance, _ error) {
+func (r Reader) declared(ctx context.Context, namespace, pod string) (all []query.InstanceState, _ error) {
 	policies, err := r.Inventory.Policies(ctx, namespace, kube.NoCopy)
 	if err != nil {
 		return nil, err
@@ -188,7 +164,7 @@ func (r Reader) declared(ctx context.Context, namespace, pod string) (all []page
 		if err != nil {
 			return nil, err
 		}
-		var own []page.Instance
+		var own []query.InstanceState
 		for _, m := range members {
 			if pod == "" || m.Pod.Name == pod {
 				x := r.member(p, m)
@@ -201,7 +177,7 @@ func (r Reader) declared(ctx context.Context, namespace, pod string) (all []page
 	return all, nil
 }
 
-func (r Reader) member(p *v1alpha1.DatabasePolicy, m inventory.Member) page.Instance {
+func (r Reader) member(p *v1alpha1.DatabasePolicy, m inventory.Member) query.InstanceState {
 	x := r.describe(m.Pod, string(p.Spec.Engine))
 	x.Policy, x.Grade, x.Cluster, x.Role = p.Name, string(p.Spec.Grade), m.Cluster, string(m.Role)
 	x.Database, x.Shard = m.Database, m.Shard
@@ -216,7 +192,7 @@ func (r Reader) member(p *v1alpha1.DatabasePolicy, m inventory.Member) page.Inst
 	return x
 }
 
-func (r Reader) undeclared(pod *corev1.Pod) (all []page.Instance) {
+func (r Reader) undeclared(pod *corev1.Pod) (all []query.InstanceState) {
 	s, err := inventory.Connected(r.Agents.Status(pod.Spec.NodeName))
 	if err != nil {
 		return nil // without a policy, only the agent knows whether the pod has a server
@@ -232,7 +208,7 @@ func (r Reader) undeclared(pod *corev1.Pod) (all []page.Instance) {
 	if all == nil && !kube.PodReady(pod) && !kube.PodTerminated(pod) && pod.DeletionTimestamp == nil {
 		for _, in := range s.Reply.GetFormerInstances() {
 			if in.GetPolicy() == "" && in.GetNamespace() == pod.Namespace && in.GetPod() == pod.Name {
-				return []page.Instance{r.describe(pod, "")}
+				return []query.InstanceState{r.describe(pod, "")}
 			}
 		}
 	}
@@ -240,8 +216,8 @@ func (r Reader) undeclared(pod *corev1.Pod) (all []page.Instance) {
 }
 
 // describe returns what is known of a server without its agent's status.
-func (r Reader) describe(pod *corev1.Pod, engine string) page.Instance {
-	x := page.Instance{
+func (r Reader) describe(pod *corev1.Pod, engine string) query.InstanceState {
+	x := query.InstanceState{
 		Namespace: pod.Namespace, Pod: pod.Name, Engine: engine, Node: pod.Spec.NodeName, Figures: guard.Figures{},
 		Gateway: isGateway(state.Engine(engine), pod), Trouble: r.Liveness.Suspicion(pod.UID),
 	}
@@ -255,7 +231,7 @@ func (r Reader) describe(pod *corev1.Pod, engine string) page.Instance {
 }
 
 // addStatus adds what the agent reports.
-func addStatus(x *page.Instance, in *agentpb.Instance, node *agentpb.StatusReply) {
+func addStatus(x *query.InstanceState, in *agentpb.Instance, node *agentpb.StatusReply) {
 	if d := in.GetDiagnosis(); x.Trouble == "" || d.Health() == agentpb.HealthCritical {
 		x.Health, x.Trouble = d.Health(), d.Worst().GetTitle()
 		x.Finding = x.Trouble != ""

@@ -1,22 +1,22 @@
-package server
+package overview
 
 import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/controller/answers/web/page"
+	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/policy"
 )
 
 // withShardStates adds the stored state of their shards to the instances of a policy. If a shard has an incident, it
 // also lists the members without a pod, or the database could vanish from the fleet. An empty pod selects all.
-func withShardStates(p *v1alpha1.DatabasePolicy, pod string, all []page.Instance) []page.Instance {
+func withShardStates(p *v1alpha1.DatabasePolicy, pod string, all []query.InstanceState) []query.InstanceState {
 	byPod := map[string]int{}
 	for i := range all {
 		byPod[all[i].Pod] = i
 	}
 	for i := range p.Status.ShardStates {
 		s := &p.Status.ShardStates[i]
-		state := page.ShardState{Is: string(s.State)}
+		state := query.ShardState{Is: string(s.State)}
 		in := policy.OpenShardIncident(p.Status.Incidents, s)
 		lost := policy.OpenRouteIncident(p.Status.Incidents, s)
 		if lost != nil && (in == nil || in.Severity != agentpb.HealthCritical) {
@@ -31,7 +31,7 @@ func withShardStates(p *v1alpha1.DatabasePolicy, pod string, all []page.Instance
 				continue
 			}
 			if !exists {
-				at, all = len(all), append(all, page.Instance{
+				at, all = len(all), append(all, query.InstanceState{
 					Namespace: p.Namespace, Pod: m.Pod, Node: m.Node, Engine: string(p.Spec.Engine), Policy: p.Name,
 					Grade: string(p.Spec.Grade), Cluster: s.Cluster, Database: s.Database,
 					Health: agentpb.HealthCritical, Trouble: "the pod is missing",
