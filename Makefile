@@ -494,7 +494,7 @@ bench-rounds: testbed ## the same for three rounds of reported incidents, and fo
 	$(SCENARIO_TEST) -v -run '$(call tests,$(ROUNDS),$(RUN))'
 
 # The agent of this measurement does not tell its diagnosis which faults it has injected.
-bench-verdicts: LDFLAGS += -X github.com/mooring-dev/mooring/agent/api/trend.hideFaults=yes
+bench-verdicts: LDFLAGS += -X github.com/mooring-dev/mooring/agent/diagnosis/trendbook.hideFaults=yes
 bench-verdicts: need-root ## whether any fault leaves the verdict healthy while clients fail
 	@$(SETUP) kube
 	$(BUILD)blind/ ./cmd/mooring-agent ./cmd/mooring-controller ./cmd/mooringctl

@@ -15,6 +15,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/sql/sqlmatch"
 )
 
@@ -199,7 +200,7 @@ func applyAndUndo(t *testing.T, k Kind) {
 		require.Equal(t, k.Ending == LifetimeBound, c.Load != nil)
 	}
 	before := maps.Clone(n.state)
-	e := change.NewExecutor(map[change.Class]change.Handler{change.File: n, change.Freeze: n, change.Stall: n, change.Process: n, change.Net: n, change.IO: n, change.Clock: n, change.Signal: n, change.Load: n, change.Command: n, change.Table: n, change.Service: n, change.Machine: n}, n)
+	e := executor.New(map[change.Class]change.Handler{change.File: n, change.Freeze: n, change.Stall: n, change.Process: n, change.Net: n, change.IO: n, change.Clock: n, change.Signal: n, change.Load: n, change.Command: n, change.Table: n, change.Service: n, change.Machine: n}, n)
 	require.NoError(t, e.Apply(t.Context(), op, true))
 	require.NotEqual(t, before, n.state, "the fault does something")
 	require.Len(t, n.records, 1)

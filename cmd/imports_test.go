@@ -139,3 +139,59 @@ func TestEveryGroupIsListedAndDescribed(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAgentsAPIIsSharedBySeveralPrograms(t *testing.T) {
+	all := packages(t)
+
+	for _, p := range all {
+		if !strings.HasPrefix(p.short(), "agent/api/") {
+			continue
+		}
+
+		var programs []string
+		for _, program := range all {
+			if filepath.Dir(program.short()) == "cmd" && slices.Contains(program.Deps, module+"/"+p.short()) {
+				programs = append(programs, program.short())
+			}
+		}
+		assert.Greater(t, len(programs), 1, "only %v uses %s: move it to the group that owns it", programs, p.short())
+	}
+}
+
+// impureImports are the packages for I/O and shared state, with those below them.
+var impureImports = []string{
+	"context", "crypto/tls", "database", "io", "log", "net", "os", "sync", "syscall",
+	"golang.org/x/sys", "google.golang.org/grpc", "k8s.io/client-go", "sigs.k8s.io/controller-runtime",
+}
+
+// impureImportsOfTheAPI has the reason for each such import in agent/api.
+var impureImportsOfTheAPI = map[string]map[string]string{
+	"agentpb": {
+		"context":                "the generated gRPC stubs",
+		"google.golang.org/grpc": "the generated gRPC stubs",
+		"sync":                   "the generated descriptors",
+	},
+	"change": {
+		"golang.org/x/sys": "the names of signals and error numbers",
+		"syscall":          "the types of signals and error numbers",
+	},
+	"trend": {
+		"io":   "it limits the size of a sketch that it decompresses in memory",
+		"sync": "it builds a local index on first use",
+	},
+}
+
+func TestTheAgentsAPIHasOnlyTypesAndPureFunctions(t *testing.T) {
+	for _, p := range packages(t) {
+		name, inAPI := strings.CutPrefix(p.short(), "agent/api/")
+		if !inAPI {
+			continue
+		}
+
+		for _, impure := range impureImports {
+			imported := slices.ContainsFunc(p.Imports, func(path string) bool { return path != "net/netip" && within(path, impure) })
+			_, listed := impureImportsOfTheAPI[name][impure]
+			assert.Equal(t, listed, imported, "%s must import %s exactly if impureImportsOfTheAPI has a reason", p.short(), impure)
+		}
+	}
+}

@@ -18,11 +18,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/advisor/plans"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/database/errorlog"
 	"github.com/mooring-dev/mooring/agent/database/pgfiles"
 	"github.com/mooring-dev/mooring/agent/database/servercache"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/faults/exhaust"
 	"github.com/mooring-dev/mooring/agent/faults/injector"
 	"github.com/mooring-dev/mooring/agent/node/collect"
@@ -32,8 +32,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/policy"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
 	"github.com/mooring-dev/mooring/agent/node/statedisk"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/autoscale"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
 	"github.com/mooring-dev/mooring/agent/resources/isolation"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/recording"
@@ -58,8 +58,8 @@ type Agent struct {
 	host        *host.Host
 	journal     *journal.Journal
 	snapshots   *snapshot.Store
-	intervals   trend.Intervals
-	trends      *trend.Book
+	intervals   trendbook.Intervals
+	trends      *trendbook.Book
 	sources     sources
 	runtime     *cri.Runtime
 	kubelet     *kubelet.Monitor
@@ -67,8 +67,8 @@ type Agent struct {
 	writer      *writer.Writer
 	watcher     *writer.Watcher
 	runtimeSync *writer.RuntimeSync
-	profiles    *capacity.Profiles
-	capacity    *capacity.Ledger
+	profiles    *admission.Profiles
+	capacity    *admission.Ledger
 
 	// Features.
 	placement *placement.Manager
@@ -161,7 +161,7 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 		writer:    writer.New(h, j, env.files, log),
 		probe:     monitor.NewProbe(),
 		load:      injector.NewLoads(h),
-		profiles:  capacity.OpenProfiles(cfg.StateDir, log),
+		profiles:  admission.OpenProfiles(cfg.StateDir, log),
 		fence:     openFence(h.Disk(), kernel.BootTime),
 	}
 	systemd := systemd.New()
@@ -198,7 +198,7 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 		return nil, errors.Join(err, j.Close())
 	}
 
-	a.trends = trend.NewBook()
+	a.trends = trendbook.NewBook()
 	a.wire(systemd, env.history(a))
 	return a, nil
 }
@@ -243,7 +243,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	}
 
 	placements := placement.OpenStore(h, a.kubelet, a.writer, a.runtime, a.profiles, log)
-	a.capacity = capacity.NewLedger(capacity.Config{
+	a.capacity = admission.NewLedger(admission.Config{
 		Host: h, Snapshots: a.snapshots, Writer: a.writer, Policy: a.policy, Profiles: a.profiles, Log: log,
 		Placements: placements, DeclaredOnly: cfg.Kubernetes && cfg.Listen != "",
 	})
@@ -282,7 +282,7 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	a.gap = collect.NewGap(cfg.StateDir)
 	a.errorLogs = errorlog.NewMonitor(h.ProcRoot())
 	a.postgresFiles = pgfiles.NewMonitor(h.ProcRoot())
-	a.intervals = trend.Intervals{Resizing: a.resizes.Resizing, CPUCapped: a.isolation.CPUCapped}
+	a.intervals = trendbook.Intervals{Resizing: a.resizes.Resizing, CPUCapped: a.isolation.CPUCapped}
 	a.wireHistory()
 	a.specs = collect.NewSpecs(h, a.runtime, restrictions)
 	if a.sources.useSpecs != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/faults/injector"
 	"github.com/mooring-dev/mooring/agent/node/policy"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
@@ -72,7 +72,7 @@ func (a *Agent) KeepCache(ref string, from, to int64, o resize.FitOptions) (stri
 // Reserve makes an instance count for at least the given size against the node's thresholds, so that capacity
 // remains for a rollback or for a resize by the kubelet. A period of 0 releases the reservation. It returns the
 // instance's ID.
-func (a *Agent) Reserve(ref string, want cgroup.Size, period time.Duration, o capacity.ReserveOptions) (string, error) {
+func (a *Agent) Reserve(ref string, want cgroup.Size, period time.Duration, o admission.ReserveOptions) (string, error) {
 	return a.capacity.Reserve(ref, want, period, o)
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
@@ -67,8 +68,8 @@ type podRequest interface {
 }
 
 // selectedBy matches the instances of a request. A controller may read only what belongs to a namespace.
-func selectedBy(ctx context.Context, r podRequest) func(trend.Identity) bool {
-	return func(x trend.Identity) bool {
+func selectedBy(ctx context.Context, r podRequest) func(trendbook.Identity) bool {
+	return func(x trendbook.Identity) bool {
 		return (x.Owner.Namespace != "" || onLocalSocket(ctx)) &&
 			x.Owner.Namespace == r.GetNamespace() && x.Owner.Pod == r.GetPod() &&
 			slices.Contains([]string{"", x.ID, x.Key}, r.GetInstance()) && x.Last.After(timeOf(r.GetNotBefore()))
@@ -76,12 +77,12 @@ func selectedBy(ctx context.Context, r podRequest) func(trend.Identity) bool {
 }
 
 // identityOf returns the matching instance with a history that was seen last.
-func (a *Agent) identityOf(matches func(trend.Identity) bool) (trend.Identity, bool) {
+func (a *Agent) identityOf(matches func(trendbook.Identity) bool) (trendbook.Identity, bool) {
 	all := a.archive.Identities()
 	if i := slices.IndexFunc(all, matches); i >= 0 {
 		return all[i], true
 	}
-	return trend.Identity{}, false
+	return trendbook.Identity{}, false
 }
 
 // formerInstances lists the instances of pods that have a history on this node, but are not running.
@@ -111,7 +112,7 @@ func checkSince(since time.Duration) error {
 // explainPeriod diagnoses a period from memory and disk. withNeighbors adds the live findings of isolation.
 func (a *Agent) explainPeriod(
 	ctx context.Context, q history.Query, withNeighbors func(explain.Page, *state.Isolation) explain.Page,
-) (explain.Page, trend.History, error) {
+) (explain.Page, trendbook.History, error) {
 	p, err := a.archive.Read(ctx, q)
 	if len(p.Points)+len(p.Incidents) == 0 {
 		return explain.Page{}, p.History, reject.Refused(cmp.Or(err, noHistory(q)))
@@ -153,7 +154,7 @@ func noHistory(q history.Query) error {
 	first := slices.MaxFunc([]time.Time{q.First, q.NotBefore}, time.Time.Compare)
 	switch {
 	case !q.Past && q.Last.After(q.From):
-		return fmt.Errorf("%w of %q: the first measurements are available %v after discovery", trend.ErrUnknown, q.Name, trend.Step)
+		return fmt.Errorf("%w of %q: the first measurements are available %v after discovery", trendbook.ErrUnknown, q.Name, trend.Step)
 	case !first.Before(q.To):
 		return fmt.Errorf("the agent's history of %q starts at %s: choose a later time", q.Name, first.UTC().Format(time.RFC3339))
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
@@ -124,7 +124,7 @@ func (x *tenant) turn(a *Agent) error {
 		}
 		return nil
 	}
-	if _, err := a.Reserve(x.id, cgroup.Size{CPUMillicores: &had[0], MemoryBytes: &had[1]}, time.Minute, capacity.ReserveOptions{}); err != nil {
+	if _, err := a.Reserve(x.id, cgroup.Size{CPUMillicores: &had[0], MemoryBytes: &had[1]}, time.Minute, admission.ReserveOptions{}); err != nil {
 		return err
 	}
 	if err := x.resize(a, to); err != nil {
@@ -135,7 +135,7 @@ func (x *tenant) turn(a *Agent) error {
 			return fmt.Errorf("what was kept for it is refused: %w", err)
 		}
 	}
-	_, err := a.Reserve(x.id, cgroup.Size{}, 0, capacity.ReserveOptions{})
+	_, err := a.Reserve(x.id, cgroup.Size{}, 0, admission.ReserveOptions{})
 	return err
 }
 

@@ -20,7 +20,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/journal"
 	"github.com/mooring-dev/mooring/agent/node/statedisk"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -61,9 +61,9 @@ func TestCompatStateOfARealNode(t *testing.T) {
 		require.Empty(t, compatJournal(t, dir))
 		require.Equal(t, epoch, openFence(statedisk.New(dir), nil).Highest())
 
-		profiles := capacity.OpenProfiles(dir, slog.New(slog.DiscardHandler))
+		profiles := admission.OpenProfiles(dir, slog.New(slog.DiscardHandler))
 		require.Empty(t, profiles.Notes())
-		require.NotEqual(t, capacity.OpenProfiles(t.TempDir(), nil).Book(), profiles.Book())
+		require.NotEqual(t, admission.OpenProfiles(t.TempDir(), nil).Book(), profiles.Book())
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/storage/history"
@@ -58,14 +59,14 @@ func (s *Server) Explain(ctx context.Context, r *agentpb.ExplainRequest) (*agent
 		return nil, statusOf(err)
 	}
 	in, findErr := snap.Find(r.GetInstance())
-	x, found := s.agent.identityOf(func(x trend.Identity) bool {
+	x, found := s.agent.identityOf(func(x trendbook.Identity) bool {
 		if in != nil {
 			return x.ID == in.ID
 		}
 		return x.ID == r.GetInstance() || x.Key == r.GetInstance() || x.Name == r.GetInstance()
 	})
 	if !found || errors.Is(findErr, state.ErrAmbiguous) {
-		return nil, statusOf(reject.Invalid(cmp.Or(findErr, trend.ErrUnknown)))
+		return nil, statusOf(reject.Invalid(cmp.Or(findErr, trendbook.ErrUnknown)))
 	}
 	now := time.Now()
 	q := history.Query{Identity: x, From: now.Add(-since), To: now}

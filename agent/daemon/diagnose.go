@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/storage/excerpt"
@@ -136,7 +137,7 @@ func usesKubectl(ctx context.Context) bool {
 }
 
 // windowOf returns the steps of a page's window, and adds to the page what they are too long to show.
-func windowOf(h trend.History, page *explain.Page) []trend.Summary {
+func windowOf(h trendbook.History, page *explain.Page) []trend.Summary {
 	points := slices.DeleteFunc(h.Points, func(p trend.Summary) bool { return !p.End().After(page.From) })
 	var longest time.Duration
 	for i := range points {
@@ -149,7 +150,7 @@ func windowOf(h trend.History, page *explain.Page) []trend.Summary {
 	return points
 }
 
-func diagnoseReply(h trend.History, page explain.Page, digests int) *agentpb.DiagnoseReply {
+func diagnoseReply(h trendbook.History, page explain.Page, digests int) *agentpb.DiagnoseReply {
 	points := windowOf(h, &page)
 	r := &agentpb.DiagnoseReply{Explain: pageToPB(page)}
 	for _, p := range history.Coarsen(points, page.To.Sub(page.From)/diagnosedSteps) {

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
@@ -20,7 +21,7 @@ import (
 const trendPoints = 20
 
 // detailReply is the diagnosis for the web UI. With a digest, the steps and digests are those of that statement.
-func detailReply(h trend.History, page explain.Page, digest string) *agentpb.DiagnoseReply {
+func detailReply(h trendbook.History, page explain.Page, digest string) *agentpb.DiagnoseReply {
 	points := windowOf(h, &page)
 	r := &agentpb.DiagnoseReply{Explain: pageToPB(page), Detail: true}
 	for i, f := range page.Findings {

@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 func TestDetailHasTrendsAndTheCPULimit(t *testing.T) {
@@ -32,7 +33,7 @@ func TestThePercentileOfOneCallIsNotLongerThanThatCall(t *testing.T) {
 	}
 
 	for _, digest := range []string{"", "d"} {
-		r := detailReply(trend.History{Points: []trend.Summary{step}}, explain.Page{From: step.Start, To: step.End()}, digest)
+		r := detailReply(trendbook.History{Points: []trend.Summary{step}}, explain.Page{From: step.Start, To: step.End()}, digest)
 		require.Equal(t, time.Second, r.Digests[0].P99.AsDuration())
 		require.Equal(t, time.Second, r.Steps[0].P99.AsDuration())
 	}
@@ -41,7 +42,7 @@ func TestThePercentileOfOneCallIsNotLongerThanThatCall(t *testing.T) {
 func TestAStatementOutsideTheHeaviestIsUnknown(t *testing.T) {
 	blocked := trend.DigestSummary{ID: "d", Load: &state.TimeSplit{Asleep: 2 * trend.Step}}
 	blocked.Unfinished = 2 * trend.Step
-	h := trend.History{Texts: map[string]string{"d": strings.Repeat("column, ", 100)}}
+	h := trendbook.History{Texts: map[string]string{"d": strings.Repeat("column, ", 100)}}
 	end := diagnosisStart
 	ten := trend.Counts{Calls: 10}
 	for _, d := range []trend.DigestSummary{blocked, {ID: "all", Counts: ten}, {ID: "some"}, {ID: state.DigestOther, Counts: ten}} {

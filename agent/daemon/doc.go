@@ -35,7 +35,7 @@
 //
 // # Concurrency
 //
-// Any goroutine can call Snapshot. The packages placement, resize and capacity share one node lock,
+// Any goroutine can call Snapshot. The packages placement, resize and admission share one node lock,
 // which serializes their decisions and guards part of their state. Package injector has its own lock.
 //
 // The lock order is instance, node (both in package writer) and then faults. No lock is held while

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
@@ -78,7 +78,7 @@ func (f *fixture) environment() environment {
 // bareAgent has only what the read-only requests need. Tests publish its snapshots.
 func bareAgent(t *testing.T) *Agent {
 	a := newFixture(t).agent(t)
-	a.trends = trend.NewBook()
+	a.trends = trendbook.NewBook()
 	a.wireHistory()
 	a.snapshots.Publish(nil)
 	return a

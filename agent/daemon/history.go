@@ -11,11 +11,12 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/database/tikv"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
@@ -57,7 +58,7 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 		s.agent.lanes.Watch(id, time.Now())
 	}
 	h, err := s.agent.trends.History(id)
-	if errors.Is(err, trend.ErrUnknown) {
+	if errors.Is(err, trendbook.ErrUnknown) {
 		return nil, statusOf(reject.Refused(err))
 	}
 	if err != nil {
@@ -77,9 +78,9 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 }
 
 // comparedPeriod returns the steps that a diagnosis of the same period has, and their edges.
-func (a *Agent) comparedPeriod(ctx context.Context, h trend.History, since, until time.Time) (_ trend.History, from, to time.Time) {
+func (a *Agent) comparedPeriod(ctx context.Context, h trendbook.History, since, until time.Time) (_ trendbook.History, from, to time.Time) {
 	q := history.Query{From: since, To: until, Past: until.Before(h.Points[len(h.Points)-1].Start)}
-	q.Identity = trend.Identity{Key: h.Key, ID: h.ID, Engine: h.Engine, Owner: h.Owner, Rules: h.Rules}
+	q.Identity = trendbook.Identity{Key: h.Key, ID: h.ID, Engine: h.Engine, Owner: h.Owner, Rules: h.Rules}
 	isFine := func(s trend.Summary) bool { return s.Length <= trend.MaxGap && !s.Start.After(since) }
 	if !q.Past && slices.ContainsFunc(h.Points, isFine) {
 		return h, since, until
@@ -93,7 +94,7 @@ func (a *Agent) comparedPeriod(ctx context.Context, h trend.History, since, unti
 }
 
 // historyToPB converts the part of a history between since and until.
-func historyToPB(h trend.History, since, until time.Time, kubectl bool) *agentpb.HistoryReply {
+func historyToPB(h trendbook.History, since, until time.Time, kubectl bool) *agentpb.HistoryReply {
 	r := &agentpb.HistoryReply{Instance: sanitizeUTF8(h.ID), Engine: h.Engine, Remembered: timeToPB(h.Points[0].Start)}
 	h.Points = slices.DeleteFunc(h.Points, func(p trend.Summary) bool { return !p.Start.Before(until) })
 	r.Steps = stepsToPB(h.Points, since, until)
@@ -157,7 +158,7 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 }
 
 // rolesToPB converts the roles that an instance had between since and until.
-func rolesToPB(all []trend.RoleStep, since, until time.Time) (roles []*agentpb.RoleStep) {
+func rolesToPB(all []trendbook.RoleStep, since, until time.Time) (roles []*agentpb.RoleStep) {
 	for i, x := range all {
 		held := i+1 == len(all) || all[i+1].Since.After(since)
 		if held && x.Since.Before(until) {
@@ -167,7 +168,7 @@ func rolesToPB(all []trend.RoleStep, since, until time.Time) (roles []*agentpb.R
 	return roles
 }
 
-func roleToPB(x trend.RoleStep) *agentpb.RoleStep {
+func roleToPB(x trendbook.RoleStep) *agentpb.RoleStep {
 	s := &agentpb.RoleStep{Since: timeToPB(x.Since), After: timeToPB(x.After), Role: x.Role}
 	if x.Known {
 		s.Up = &x.Up
@@ -223,14 +224,14 @@ func loadToPB(p *trend.Summary) *agentpb.Load {
 // measurements implements resize.History. Guards see the same steps that History returns to a controller.
 type measurements struct{ agent *Agent }
 
-func (m measurements) Measured(id string, since, until time.Time) []guard.Measured {
+func (m measurements) Measured(id string, since, until time.Time) []measure.Measured {
 	h, err := m.agent.trends.History(id)
 	if err != nil {
 		return nil // the instance has no history yet
 	}
 	steps := stepsToPB(h.Points, since, until)
 	m.agent.removeOwnRequests(id, steps)
-	return guard.Steps(&agentpb.HistoryReply{Steps: steps, Roles: rolesToPB(h.Roles, since, until)})
+	return measure.Steps(&agentpb.HistoryReply{Steps: steps, Roles: rolesToPB(h.Roles, since, until)})
 }
 
 // removeOwnRequests leaves in the steps only the calls that the agent cannot have sent for a resize.

@@ -14,11 +14,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 func TestHistoryTellsNoTextsOfStatements(t *testing.T) {
 	begin := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	h := trend.History{ID: "orders", Engine: "postgresql", Texts: map[string]string{"00c0ffee": "SELECT salary FROM staff"}}
+	h := trendbook.History{ID: "orders", Engine: "postgresql", Texts: map[string]string{"00c0ffee": "SELECT salary FROM staff"}}
 	for i := range 24 {
 		took := trend.Counts{Calls: 1000, Busy: time.Second}
 		if i >= 18 {
@@ -98,7 +99,7 @@ func TestHistoryTellsWhatAnInstanceDid(t *testing.T) {
 func TestHistoryTellsWhichRoleAServerHad(t *testing.T) {
 	begin := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	at := func(s int) time.Time { return begin.Add(time.Duration(s) * time.Second) }
-	h := trend.History{ID: "orders", Points: []trend.Summary{{Start: begin, Length: time.Minute}}, Roles: []trend.RoleStep{
+	h := trendbook.History{ID: "orders", Points: []trend.Summary{{Start: begin, Length: time.Minute}}, Roles: []trendbook.RoleStep{
 		{Since: at(1), Known: true, Up: true, Role: "replica"}, {Since: at(10), After: at(5), Known: true, Up: true, Role: "primary"},
 		{Since: at(20), After: at(15), Known: true}, {Since: at(30), After: at(20)},
 	}}

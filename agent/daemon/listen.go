@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/transport"
+	"github.com/mooring-dev/mooring/agent/system/transport"
 )
 
 // Limits and intervals of the TLS listener. They apply to any client that can reach the port.

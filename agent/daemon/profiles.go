@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/profile"
 	"github.com/mooring-dev/mooring/agent/resources/trendfile"
 )
@@ -52,7 +52,7 @@ func (s *Server) Advise(_ context.Context, r *agentpb.AdviseRequest) (*agentpb.A
 	}
 	book := s.agent.profiles.Book()
 	reply := &agentpb.AdviseReply{NodeName: snap.NodeName, Time: timeToPB(snap.Time)}
-	subjects := capacity.Subjects(snap)
+	subjects := admission.Subjects(snap)
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		if n := book.Known(in.ID); n < profile.WholeWeek && (only == "" || only == in.ID) {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
 
@@ -120,12 +120,12 @@ func TestTicksFillAProfileFromTheKernelsFiles(t *testing.T) {
 func TestDamagedProfilesAreSetAsideAndReported(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
-	path := filepath.Join(f.Root, "state", capacity.ProfilesFile)
+	path := filepath.Join(f.Root, "state", admission.ProfilesFile)
 	fakenode.Write(t, path, "not a profile")
 	a := f.agent(t)
 	require.Len(t, a.Snapshot().Unresolved, 1)
 	require.Contains(t, a.Snapshot().Unresolved[0], "were reset")
-	require.Contains(t, a.Snapshot().Unresolved[0], capacity.ProfilesFile+".damaged-")
+	require.Contains(t, a.Snapshot().Unresolved[0], admission.ProfilesFile+".damaged-")
 	kept, err := filepath.Glob(path + ".damaged-*")
 	require.NoError(t, err)
 	require.Len(t, kept, 1)

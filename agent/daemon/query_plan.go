@@ -10,8 +10,8 @@ import (
 	"github.com/mooring-dev/mooring/agent/advisor/plans"
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
@@ -35,7 +35,7 @@ func (a *Agent) newPlans() *plans.Tracker {
 			})
 		},
 		Stored: func(ctx context.Context, id string) []*agentpb.ExecutionPlan {
-			x, _ := a.identityOf(func(x trend.Identity) bool { return x.ID == id })
+			x, _ := a.identityOf(func(x trendbook.Identity) bool { return x.ID == id })
 			stored, _ := a.archive.Plans(ctx, history.Query{Identity: x}) // the archive logs its errors
 			return stored
 		},
@@ -103,14 +103,14 @@ func (a *Agent) queryPlan(ctx context.Context, snap *state.Snapshot, r *agentpb.
 }
 
 // plannedInstance finds the instance of a request.
-func (a *Agent) plannedInstance(ctx context.Context, snap *state.Snapshot, r *agentpb.QueryPlanRequest) (trend.Identity, error) {
+func (a *Agent) plannedInstance(ctx context.Context, snap *state.Snapshot, r *agentpb.QueryPlanRequest) (trendbook.Identity, error) {
 	name, matches := r.GetPod(), selectedBy(ctx, r)
 	if onLocalSocket(ctx) && r.GetPod() == "" {
 		in, err := snap.Find(r.GetInstance())
 		if err != nil {
-			return trend.Identity{}, reject.Invalid(err)
+			return trendbook.Identity{}, reject.Invalid(err)
 		}
-		name, matches = in.Name, func(x trend.Identity) bool { return x.ID == in.ID }
+		name, matches = in.Name, func(x trendbook.Identity) bool { return x.ID == in.ID }
 	}
 	x, found := a.identityOf(matches)
 	if !found {

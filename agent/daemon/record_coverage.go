@@ -8,7 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
@@ -48,7 +48,7 @@ func neededKinds(f *agentpb.RecordFilter, threshold time.Duration) []string {
 
 // unrecordedKinds returns a gap for each kind that a search needs, and that the instance has not recorded all the time.
 // in is nil while the server is down.
-func (a *Agent) unrecordedKinds(x trend.Identity, in *state.InstanceStatus, q *recordstore.Query) (gaps []*agentpb.RecordGap) {
+func (a *Agent) unrecordedKinds(x trendbook.Identity, in *state.InstanceStatus, q *recordstore.Query) (gaps []*agentpb.RecordGap) {
 	var threshold time.Duration
 	if in != nil && in.Statements != nil {
 		threshold = in.Statements.Threshold

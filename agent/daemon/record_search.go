@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/statements/record"
@@ -114,14 +115,14 @@ func (a *Agent) searchRecords(ctx context.Context, r *agentpb.SearchRecordsReque
 }
 
 // precedesInstance reports whether a gap is an agent's downtime that ended when the instance was first seen.
-func precedesInstance(g recordstore.Gap, x trend.Identity) bool {
+func precedesInstance(g recordstore.Gap, x trendbook.Identity) bool {
 	// The agent that stopped can have seen the instance for this long after the gap's start.
 	lastTick := g.Since.Add(collect.TickSaveInterval)
 
 	return g.Reason == record.GapStopped && x.First.After(lastTick) && g.Until.Before(x.First.Add(2*trend.Step))
 }
 
-func foundToPB(found recordstore.Result, x trend.Identity, node string) *agentpb.SearchRecordsReply {
+func foundToPB(found recordstore.Result, x trendbook.Identity, node string) *agentpb.SearchRecordsReply {
 	reply := &agentpb.SearchRecordsReply{Matched: found.Matched, Groups: found.Groups, More: new(found.More)}
 
 	size := 0

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
@@ -17,11 +17,11 @@ import (
 func TestANewInstanceLacksNothingFromTheAgentsDowntime(t *testing.T) {
 	now := time.Now()
 	g := recordstore.Gap{Reason: record.GapStopped, Since: now.Add(-time.Minute), Until: now}
-	require.True(t, precedesInstance(g, trend.Identity{First: now.Add(-time.Second)}))
-	require.False(t, precedesInstance(g, trend.Identity{First: now.Add(-time.Hour)}))
+	require.True(t, precedesInstance(g, trendbook.Identity{First: now.Add(-time.Second)}))
+	require.False(t, precedesInstance(g, trendbook.Identity{First: now.Add(-time.Hour)}))
 
 	g.Reason = agentpb.GapDamaged
-	require.False(t, precedesInstance(g, trend.Identity{First: now}))
+	require.False(t, precedesInstance(g, trendbook.Identity{First: now}))
 }
 
 func TestADowntimeSoonAfterTheFirstSightIsAGap(t *testing.T) {
@@ -36,7 +36,7 @@ func TestADowntimeSoonAfterTheFirstSightIsAGap(t *testing.T) {
 
 		found, err := store.Search(t.Context(), recordstore.Query{
 			Key: "a", Since: at(-5), Until: at(600), Limit: 1,
-			OmitsGap: func(g recordstore.Gap) bool { return precedesInstance(g, trend.Identity{First: first}) },
+			OmitsGap: func(g recordstore.Gap) bool { return precedesInstance(g, trendbook.Identity{First: first}) },
 		})
 		require.NoError(t, err)
 		require.Equal(t, []recordstore.Gap{{Reason: record.GapStopped, Since: stopped, Until: at(12)}}, found.Gaps, name)
@@ -62,7 +62,7 @@ func TestOnlyASearchForAnUnrecordedClassHasItsGap(t *testing.T) {
 		{nil, 0},
 	} {
 		q := &recordstore.Query{Filter: c.filter, Since: now.Add(-time.Hour), Until: now}
-		gaps := a.unrecordedKinds(trend.Identity{ID: "/db/orders", First: now}, in, q)
+		gaps := a.unrecordedKinds(trendbook.Identity{ID: "/db/orders", First: now}, in, q)
 		require.Len(t, gaps, c.gaps, c.filter)
 		for _, g := range gaps {
 			require.True(t, g.Affects(c.filter))

@@ -22,6 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/faults/injector"
 	"github.com/mooring-dev/mooring/agent/node/discovery"
+	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
@@ -75,7 +76,7 @@ func (n *systemdNode) startAgent(t *testing.T, runtimeMode string) {
 	cfg.Tick, cfg.Discover = 500*time.Millisecond, 2*time.Second
 	k := discovery.NewKubernetes(n.systemdPod, cfg.NodeName, discovery.Options{})
 	env := (&fixture{clock: kernel.BootTime}).environment()
-	env.sources = func(*Config, func(int) bool) (sources, error) {
+	env.sources = func(*Config, *statedisk.Disk, func(int) bool) (sources, error) {
 		return sources{instances: k, pods: k, api: fakenode.APIServer{ServesResize: new(false)}, useSpecs: k.UseSpecs}, nil
 	}
 	a, err := newWith(cfg, slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})), env)

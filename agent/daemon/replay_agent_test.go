@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
 	"github.com/mooring-dev/mooring/agent/resources/neighbor"
 	"github.com/mooring-dev/mooring/agent/resources/recording"
@@ -34,7 +34,7 @@ type replayedAgent struct {
 
 // restart keeps only the baselines of neighbors, like an agent without a history on disk.
 func (r *replayedAgent) restart() {
-	a := &Agent{snapshots: snapshot.NewStore(), trends: trend.NewBook()}
+	a := &Agent{snapshots: snapshot.NewStore(), trends: trendbook.NewBook()}
 	a.intervals.Resizing = func(id string) bool { return r.current.Resizing[id] }
 	a.intervals.CPUCapped = func(id string) bool { return r.current.CPUCapped[id] }
 	a.findings = incidents.NewMonitor(a.trends)

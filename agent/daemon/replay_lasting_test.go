@@ -13,12 +13,13 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/resources/recording"
 )
 
 // extension continues a history with its last steps. It has the steps that the agent keeps in memory.
 type extension struct {
-	trend.History
+	trendbook.History
 	cycle []trend.Summary
 	// counted has the cumulative counters of each digest.
 	counted map[string]trend.Counts
@@ -29,7 +30,7 @@ const (
 	fineSpan, coarseLength = 10 * time.Minute, 5 * time.Minute
 )
 
-func newExtension(h trend.History) *extension {
+func newExtension(h trendbook.History) *extension {
 	x := &extension{History: h, counted: map[string]trend.Counts{}}
 	x.cycle = slices.Clone(h.Points[len(h.Points)-repeatedSteps:])
 	x.Days = slices.Clone(h.Days)
@@ -62,10 +63,10 @@ func (x *extension) add(s trend.Summary) {
 	}
 
 	if x.Days[len(x.Days)-1].From.UTC().Day() != s.Start.UTC().Day() {
-		x.Days = append(x.Days, trend.Day{})
+		x.Days = append(x.Days, trendbook.Day{})
 	}
 	x.Days[len(x.Days)-1].Add(&s)
-	for s.End().Sub(x.Points[0].End()) > trend.MemorySpan {
+	for s.End().Sub(x.Points[0].End()) > trendbook.MemorySpan {
 		x.Points = x.Points[1:]
 	}
 	x.Points = append(x.Points, s)
@@ -98,7 +99,7 @@ func TestARecordedIncidentIsNeverHealthyInThreeDays(t *testing.T) {
 		ticks, err := recording.Read[recording.Tick](filepath.Join(dir, ticksFile))
 		require.NoError(t, err)
 
-		histories := map[*replayCheck]trend.History{}
+		histories := map[*replayCheck]trendbook.History{}
 		replayCases(t, ticks, cases, func(*state.InstanceStatus) {}, func(r *replayedAgent, c *replayCheck, in *state.InstanceStatus) {
 			now := r.Snapshot().Time
 			if c.To.Sub(now) > trend.Step {
@@ -121,7 +122,7 @@ func TestARecordedIncidentIsNeverHealthyInThreeDays(t *testing.T) {
 	}
 }
 
-func requireLasting(t *testing.T, h trend.History) {
+func requireLasting(t *testing.T, h trendbook.History) {
 	x := newExtension(h)
 	start := x.end()
 	for _, age := range []time.Duration{5 * time.Minute, time.Hour, 6 * time.Hour, 24 * time.Hour, 72 * time.Hour} {

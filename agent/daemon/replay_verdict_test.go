@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/resources/recording"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
@@ -117,7 +118,7 @@ func statusVerdict(in *state.InstanceStatus) state.Verdict {
 
 // pageVerdict returns the verdict about the present, or about the period of a case.
 func pageVerdict(r *replayedAgent, c *replayCheck, past bool) state.Verdict {
-	x, _ := r.identityOf(func(x trend.Identity) bool { return x.Owner.Pod == c.Pod })
+	x, _ := r.identityOf(func(x trendbook.Identity) bool { return x.Owner.Pod == c.Pod })
 	q := history.Query{Identity: x, From: c.From, To: r.Snapshot().Time, Past: past}
 	page, _, err := r.explainPeriod(r.t.Context(), q, explain.Page.WithAnonymousNeighbors)
 	require.NoError(r.t, err)
@@ -176,7 +177,7 @@ func requireNeverHealthy(t *testing.T, ticks []recording.Tick, cases []*replayCh
 
 // requireUnknownAfterLoss ends the measurements when each incident starts. Those until then show a healthy server.
 func requireUnknownAfterLoss(t *testing.T, ticks []recording.Tick, cases []*replayCheck) {
-	histories := map[*replayCheck]trend.History{}
+	histories := map[*replayCheck]trendbook.History{}
 	replayCases(t, ticks, cases, func(*state.InstanceStatus) {}, func(r *replayedAgent, c *replayCheck, in *state.InstanceStatus) {
 		if _, saved := histories[c]; !saved {
 			h, err := r.trends.History(in.ID)

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
@@ -31,7 +31,7 @@ func (r *replayedAgent) view(v expect.View, in *state.InstanceStatus) (lines []s
 }
 
 func (r *replayedAgent) explained(v expect.View, in *state.InstanceStatus, since time.Duration) (explain.Page, error) {
-	x, _ := r.identityOf(func(x trend.Identity) bool { return x.ID == in.ID })
+	x, _ := r.identityOf(func(x trendbook.Identity) bool { return x.ID == in.ID })
 	withNeighbors := explain.Page.WithAnonymousNeighbors
 	if v == expect.Explanation {
 		withNeighbors = explain.Page.WithNeighbors

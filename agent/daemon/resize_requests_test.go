@@ -13,7 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
@@ -123,13 +123,13 @@ func newCarried(t *testing.T) *carried {
 
 func (c *carried) cpu() int64 { return fakenode.LimitOf(fakenode.Read(c.t, c.limit)) / 100 }
 
-func (c *carried) Measured(_ string, since, until time.Time) (steps []guard.Measured) {
+func (c *carried) Measured(_ string, since, until time.Time) (steps []measure.Measured) {
 	throttled := 0.0
 	if c.cpu() < c.needs {
 		throttled = 0.4
 	}
 	for at := since; !at.Add(10 * time.Second).After(until); at = at.Add(10 * time.Second) {
-		steps = append(steps, guard.Measured{Start: at, Step: guard.Step{Seconds: 10, Figures: guard.Figures{guard.Waiting + "throttled": throttled}}})
+		steps = append(steps, measure.Measured{Start: at, Step: measure.Step{Seconds: 10, Figures: measure.Figures{measure.Waiting + "throttled": throttled}}})
 	}
 	return steps
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/faults/injector"
 	"github.com/mooring-dev/mooring/agent/node/policy"
 	"github.com/mooring-dev/mooring/agent/node/reject"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
@@ -198,7 +198,7 @@ func (s *Server) apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.A
 			return nil, reject.Invalid(errors.New("a reservation requires a size"))
 		}
 		want := cgroup.Size{CPUMillicores: d.Reserve.Size.CpuMillicores, MemoryBytes: d.Reserve.Size.MemoryBytes}
-		o := capacity.ReserveOptions{DryRun: r.GetDryRun(), Grows: d.Reserve.GetGrows(), AboveRed: r.GetAboveRed(), PodUID: r.GetPodUid()}
+		o := admission.ReserveOptions{DryRun: r.GetDryRun(), Grows: d.Reserve.GetGrows(), AboveRed: r.GetAboveRed(), PodUID: r.GetPodUid()}
 		id, err := s.agent.Reserve(r.GetInstance(), want, d.Reserve.GetPeriod().AsDuration(), o)
 		return &agentpb.ApplyReply{Instance: sanitizeUTF8(id)}, err
 	case *agentpb.ApplyRequest_Fault:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 )
 
@@ -36,9 +37,9 @@ func (s shardsServer) SetComparisons(
 
 // bequest returns the baseline of a server that was replaced at the given time. It takes an ID or a key.
 func (a *Agent) bequest(ctx context.Context, id string, replaced time.Time) (*agentpb.HistoryReply, error) {
-	x, found := a.identityOf(func(x trend.Identity) bool { return x.ID == id || x.Key == id })
+	x, found := a.identityOf(func(x trendbook.Identity) bool { return x.ID == id || x.Key == id })
 	if !found {
-		return nil, statusOf(reject.Refused(fmt.Errorf("%w of %q", trend.ErrUnknown, id)))
+		return nil, statusOf(reject.Refused(fmt.Errorf("%w of %q", trendbook.ErrUnknown, id)))
 	}
 
 	h, err := a.archive.Latest(ctx, x)
@@ -62,9 +63,9 @@ func (a *Agent) inherit(id string, bequest []byte) error {
 	if err != nil {
 		return err
 	}
-	x, found := a.identityOf(func(x trend.Identity) bool { return x.ID == id })
+	x, found := a.identityOf(func(x trendbook.Identity) bool { return x.ID == id })
 	if !found {
-		return fmt.Errorf("%w of %q", trend.ErrUnknown, id)
+		return fmt.Errorf("%w of %q", trendbook.ErrUnknown, id)
 	}
 	a.findings.Baselines.Set(x.Key, baseline, x.Last)
 	return nil

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/statements/digest"
 	"github.com/mooring-dev/mooring/agent/statements/monitor"
 	"github.com/mooring-dev/mooring/bpf/kernel"
@@ -136,7 +136,7 @@ func heap() uint64 {
 // withProbe returns an agent that has only the statement components, with the probe attached. The caller closes it.
 func withProbe(t *testing.T, cfg Config, sink io.WriteCloser, log *slog.Logger) *Agent {
 	t.Helper()
-	a := &Agent{cfg: cfg, log: log, host: newHost(&cfg, nil, "now", kernel.BootTime), probe: monitor.NewProbe(), trends: trend.NewBook()}
+	a := &Agent{cfg: cfg, log: log, host: newHost(&cfg, nil, "now", environment{clock: kernel.BootTime}), probe: monitor.NewProbe(), trends: trendbook.NewBook()}
 	a.records = monitor.NewRecords(a.probe, "n1", sink, "", log)
 	a.statements = monitor.NewMonitor(a.host, a.probe, a.records, cfg.Statements, log)
 	capabilities := a.probe.Open(t.Context(), cfg.Probe)

@@ -16,9 +16,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
@@ -72,8 +74,8 @@ func TestErrorsInsideTLSAreUnknown(t *testing.T) {
 	require.Len(t, page.Findings, 1)
 	require.Contains(t, page.Findings[0].Next, "statements.tlsText")
 
-	steps := guard.Steps(&agentpb.HistoryReply{Steps: stepsToPB(history.Points, began, ended)})
+	steps := measure.Steps(&agentpb.HistoryReply{Steps: stepsToPB(history.Points, began, ended)})
 	_, _, err = guard.NewGuard(&crdtypes.GuardLimit{MaxErrors: "5%"}, steps)
 	require.ErrorContains(t, err, "the error rate cannot be guarded")
-	require.True(t, trend.ApplicationsUseTLS(a.trends.Since("a", time.Time{})), "a statement fault would miss every application client")
+	require.True(t, trendbook.ApplicationsUseTLS(a.trends.Since("a", time.Time{})), "a statement fault would miss every application client")
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/transport"
+	"github.com/mooring-dev/mooring/agent/system/transport"
 )
 
 // certificates is the agent's side of mutual TLS with the controller. It is safe for concurrent use.

@@ -18,7 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/advisor/inspection"
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/statedisk"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/isolation"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
@@ -146,7 +146,7 @@ func removeSocket(socket string, w io.Writer) error {
 
 // ownFiles lists the files that the agent creates in the state directory.
 var ownFiles = []string{
-	"journal", "policy.json", "seen.json", "faults.json", capacity.ProfilesFile, collect.RefusedFile, placement.PinsFile,
+	"journal", "policy.json", "seen.json", "faults.json", admission.ProfilesFile, collect.RefusedFile, placement.PinsFile,
 	resize.SizesFile, resize.CachesFile, resize.OperationsFile, placement.MovesFile, writer.PendingFile,
 	monitor.HandoverFile, collect.TickedFile, collect.IdentitiesFile, isolation.StateFile, trendfile.Name, "epoch", "lock",
 }
@@ -166,7 +166,7 @@ func storedData(e fs.DirEntry) string {
 		return "inspections"
 	case !e.Type().IsRegular():
 		return ""
-	case name == capacity.ProfilesFile:
+	case name == admission.ProfilesFile:
 		return "usage profiles"
 	case name == trendfile.Name:
 		return "usage trends"

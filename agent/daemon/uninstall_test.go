@@ -13,7 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/host"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
 	"github.com/mooring-dev/mooring/agent/statements/monitor"
@@ -148,7 +148,7 @@ func TestUninstallLeavesRecordsAndNothingElseOfItsOwn(t *testing.T) {
 	a.Close()
 	dir := a.cfg.StateDir
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "commands"), 0o700)) // any custom-command makes it
-	for _, name := range []string{"policy.json", capacity.ProfilesFile} {
+	for _, name := range []string{"policy.json", admission.ProfilesFile} {
 		fakenode.Write(t, filepath.Join(dir, name), "{")
 		_, err := host.LoadState[any]("it", filepath.Join(dir, name))
 		require.ErrorContains(t, err, "is corrupted")

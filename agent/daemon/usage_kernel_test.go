@@ -48,7 +48,7 @@ func TestUsageOfARealCgroup(t *testing.T) {
 	cfg.StateDir = "/scratch"
 	groups, err := cgroup.New(cfg.CgroupRoot)
 	require.NoError(t, err)
-	u := collect.NewUsage(newHost(&cfg, groups, "", kernel.BootTime), 0)
+	u := collect.NewUsage(newHost(&cfg, groups, "", environment{clock: kernel.BootTime}), 0)
 	caps := u.OpenLatency(cfg.Probe)
 	t.Cleanup(func() { require.NoError(t, u.Close()) })
 	require.Equal(t, []string{"block-latency", "fsync-latency"}, []string{caps[0].Name, caps[1].Name})

@@ -13,11 +13,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/system/usage"
 )
 
 // workloadOf summarizes an instance's statements between since and until, and lists its current connections.
-func (a *Agent) workloadOf(h trend.History, since, until time.Time) *agentpb.Workload {
+func (a *Agent) workloadOf(h trendbook.History, since, until time.Time) *agentpb.Workload {
 	sum := trend.Merge(slices.DeleteFunc(slices.Clone(h.Points), func(p trend.Summary) bool {
 		return !p.Statements || !p.End().After(since) || !p.Start.Before(until)
 	}), math.MaxInt)

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/transport"
 	"github.com/mooring-dev/mooring/agent/daemon"
+	"github.com/mooring-dev/mooring/agent/system/transport"
 	"github.com/mooring-dev/mooring/cmd/internal/metricsauth"
 	"github.com/mooring-dev/mooring/exporter"
 )

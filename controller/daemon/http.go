@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/mooring-dev/mooring/agent/api/transport"
+	"github.com/mooring-dev/mooring/agent/system/transport"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 )
 

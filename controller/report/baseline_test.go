@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 // rateHistory returns a history with these statement rates in the twelve steps before a short fault and in the
@@ -17,7 +17,7 @@ func rateHistory(before [12]float64, during float64) Memory {
 		if i >= len(before) && i < len(before)+3 {
 			rate = during
 		}
-		m.Steps[i].Figures[guard.Rate] = rate
+		m.Steps[i].Figures[measure.Rate] = rate
 	}
 	return m
 }

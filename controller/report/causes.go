@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
@@ -27,23 +27,23 @@ func (f fault) slows() bool {
 }
 
 // injectedWaits has the waits that each kind of fault causes by design.
-func (f fault) injectedWaits() ([]guard.Figure, []state.WaitClass) {
+func (f fault) injectedWaits() ([]measure.Figure, []state.WaitClass) {
 	switch f.kind {
 	case "cpu-throttle", "cpu-burn", "scheduling-delay", "query-burst":
-		return []guard.Figure{"throttled", "run-queue"}, []state.WaitClass{state.WaitCPU, state.WaitRunQueue, state.WaitQueued}
+		return []measure.Figure{"throttled", "run-queue"}, []state.WaitClass{state.WaitCPU, state.WaitRunQueue, state.WaitQueued}
 	case "disk-delay", "disk-throttle", "io-hang":
-		return []guard.Figure{"io", "fsync"}, []state.WaitClass{state.WaitDisk, state.WaitAsleep}
+		return []measure.Figure{"io", "fsync"}, []state.WaitClass{state.WaitDisk, state.WaitAsleep}
 	case "memory-pressure", "memory-load":
-		return []guard.Figure{"memory", "io"}, []state.WaitClass{state.WaitDisk}
+		return []measure.Figure{"memory", "io"}, []state.WaitClass{state.WaitDisk}
 	case "table-lock", "statement-delay":
 		return nil, []state.WaitClass{state.WaitAsleep}
 	}
 	return nil, nil
 }
 
-func (f fault) causesWait(wait guard.Figure) bool {
+func (f fault) causesWait(wait measure.Figure) bool {
 	waits, _ := f.injectedWaits()
-	return slices.ContainsFunc(waits, func(w guard.Figure) bool { return guard.Waiting+w == wait })
+	return slices.ContainsFunc(waits, func(w measure.Figure) bool { return measure.Waiting+w == wait })
 }
 
 func (f fault) causesClass(class state.WaitClass) bool {

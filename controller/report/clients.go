@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
@@ -37,20 +37,20 @@ type observation struct {
 	pod   string
 	fault fault
 	// during overlaps the fault, and after follows it.
-	before, during, after []guard.Step
+	before, during, after []measure.Step
 	lasted                float64
 	// latest contains the metrics of the last step before the fault, even if another experiment
 	// distorted it.
-	latest guard.Figures
+	latest measure.Figures
 	// used is set if a statement or a remote client was seen during the fault or the minute before it.
 	used bool
 }
 
-func (r *Report) observe(pod string, steps []guard.Step) *observation {
+func (r *Report) observe(pod string, steps []measure.Step) *observation {
 	o := &observation{pod: pod, fault: parseFault(r.Plan.Fault), lasted: r.Lasted}
 	for _, s := range steps {
 		if s.End() > -time.Minute.Seconds() && s.At < max(r.Lasted, 0.001) {
-			o.used = o.used || s.Figures[guard.Rate] > 0 || s.Figures[guard.RemoteClients] > 0
+			o.used = o.used || s.Figures[measure.Rate] > 0 || s.Figures[measure.RemoteClients] > 0
 		}
 		overlaps := func(x Other) bool { return x.From.Before(r.at(s.End())) && x.To.After(r.at(s.At)) }
 		switch {
@@ -70,7 +70,7 @@ func (r *Report) observe(pod string, steps []guard.Step) *observation {
 }
 
 // Extremes returns the lowest and highest value of a metric. known is false if no step has it.
-func Extremes(steps []guard.Step, f guard.Figure) (low, high float64, known bool) {
+func Extremes(steps []measure.Step, f measure.Figure) (low, high float64, known bool) {
 	low = math.Inf(1)
 	for _, s := range steps {
 		if v, ok := s.Figures[f]; ok {
@@ -81,10 +81,10 @@ func Extremes(steps []guard.Step, f guard.Figure) (low, high float64, known bool
 }
 
 // limit returns the highest normal value of a network metric. known is false without a baseline.
-func (o *observation) limit(f guard.Figure) (limit float64, known bool) {
+func (o *observation) limit(f measure.Figure) (limit float64, known bool) {
 	_, high, known := Extremes(o.before, f)
 	switch {
-	case f != guard.RoundTrip:
+	case f != measure.RoundTrip:
 		return 1.5*high + 0.25, known // tolerates two stray events in a step
 	case o.fault.kind == "net-delay":
 		return high + max(o.fault.delay/2, 0.001), known
@@ -93,14 +93,14 @@ func (o *observation) limit(f guard.Figure) (limit float64, known bool) {
 }
 
 // rose describes how a metric changed, from its baseline to the worst step of the whole outage.
-func (o *observation) rose(f guard.Figure) string {
+func (o *observation) rose(f measure.Figure) string {
 	limit, _ := o.limit(f)
-	_, worst, _ := Extremes(o.outage(func(s *guard.Step) bool { return s.Figures[f] > limit }), f)
-	return fmt.Sprintf("%s on %s rose from %s to %s", FigureTitle(f), o.pod, f.Text(average(o.before)), f.Text(guard.Figures{f: worst}))
+	_, worst, _ := Extremes(o.outage(func(s *measure.Step) bool { return s.Figures[f] > limit }), f)
+	return fmt.Sprintf("%s on %s rose from %s to %s", FigureTitle(f), o.pod, f.Text(average(o.before)), f.Text(measure.Figures{f: worst}))
 }
 
 // abnormal returns the first of the given metrics that exceeds its limit in any step.
-func (o *observation) abnormal(steps []guard.Step, figures ...guard.Figure) (guard.Figure, bool) {
+func (o *observation) abnormal(steps []measure.Step, figures ...measure.Figure) (measure.Figure, bool) {
 	for _, f := range figures {
 		limit, known := o.limit(f)
 		if _, high, _ := Extremes(steps, f); known && high > limit {
@@ -111,7 +111,7 @@ func (o *observation) abnormal(steps []guard.Step, figures ...guard.Figure) (gua
 }
 
 func (o *observation) killed() bool {
-	return slices.ContainsFunc(o.during, func(s guard.Step) bool { return s.OOMKills > 0 })
+	return slices.ContainsFunc(o.during, func(s measure.Step) bool { return s.OOMKills > 0 })
 }
 
 // stallSeconds is how much longer than in the baseline a statement must run to count as stalled.
@@ -120,8 +120,8 @@ const stallSeconds = 5
 // stalled describes a statement that ran unusually long, or is empty. A few blocked statements, such as
 // commits that wait for a synchronous replica, change neither the rate nor the p99 of a read-heavy workload.
 func (o *observation) stalled() string {
-	_, usual, _ := Extremes(o.before, guard.OldestRunning)
-	if _, oldest, _ := Extremes(o.during, guard.OldestRunning); oldest > usual+stallSeconds {
+	_, usual, _ := Extremes(o.before, measure.OldestRunning)
+	if _, oldest, _ := Extremes(o.during, measure.OldestRunning); oldest > usual+stallSeconds {
 		return fmt.Sprintf("a statement on %s ran for at least %.0f s, and may have been blocked by the fault", o.pod, math.Floor(oldest))
 	}
 	return ""
@@ -129,11 +129,11 @@ func (o *observation) stalled() string {
 
 // unmeasured explains why the statement metrics cannot show that clients were unaffected, or returns "".
 func (o *observation) unmeasured() string {
-	_, _, before := Extremes(o.before, guard.Rate)
-	_, _, during := Extremes(o.during, guard.Rate)
-	unread := func(s guard.Step) bool {
-		_, known := s.Figures[guard.Errors]
-		return !known && s.Figures[guard.Rate] > 0
+	_, _, before := Extremes(o.before, measure.Rate)
+	_, _, during := Extremes(o.during, measure.Rate)
+	unread := func(s measure.Step) bool {
+		_, known := s.Figures[measure.Errors]
+		return !known && s.Figures[measure.Rate] > 0
 	}
 	switch {
 	case !during:
@@ -155,10 +155,10 @@ func (o *observation) normal() normal {
 }
 
 // harm describes the impact on clients that the server's metrics show in a step, or returns "".
-func (o *observation) harm(n normal, s *guard.Step) string {
+func (o *observation) harm(n normal, s *measure.Step) string {
 	rate, timed := answeredRate(s.Figures)
 	errors, _ := s.Figures.LeastErrors()
-	exceeds := func(f guard.Figure) bool {
+	exceeds := func(f measure.Figure) bool {
 		limit, known := n.limits[f]
 		v, _ := s.Figures.Least(f)
 		return known && v > limit
@@ -166,14 +166,14 @@ func (o *observation) harm(n normal, s *guard.Step) string {
 	switch {
 	case s.Away || s.Restarts > 0:
 		return "the server in " + o.pod + " stopped or restarted"
-	case exceeds(guard.Errors) && errors > 1.5*n.failing*rate:
-		for _, other := range o.outage(func(s *guard.Step) bool { return !n.contains(s) }) {
+	case exceeds(measure.Errors) && errors > 1.5*n.failing*rate:
+		for _, other := range o.outage(func(s *measure.Step) bool { return !n.contains(s) }) {
 			seen, _ := other.Figures.LeastErrors()
 			errors = max(errors, seen)
 		}
-		return fmt.Sprintf("%s on %s rose to %s", FigureTitle(guard.Errors), o.pod, units.Number(errors))
-	case exceeds(guard.P99):
-		return o.rose(guard.P99)
+		return fmt.Sprintf("%s on %s rose to %s", FigureTitle(measure.Errors), o.pod, units.Number(errors))
+	case exceeds(measure.P99):
+		return o.rose(measure.P99)
 	case timed && rate < n.rate:
 		return o.fell(n)
 	}
@@ -195,10 +195,10 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 	if disturbed && o.stopped(n) {
 		return impactf(Affected, "%s", o.worstHarm(n))
 	}
-	if f, ok := o.abnormal(o.during, guard.RoundTrip, guard.Retransmissions); ok {
+	if f, ok := o.abnormal(o.during, measure.RoundTrip, measure.Retransmissions); ok {
 		return impactf(Affected, "%s", o.rose(f))
 	}
-	failure, failed := o.abnormal(o.during, guard.FailedConnects, guard.Resets)
+	failure, failed := o.abnormal(o.during, measure.FailedConnects, measure.Resets)
 	if o.used {
 		if failed && !o.fault.selective {
 			return impactf(Affected, "%s", o.rose(failure))
@@ -213,7 +213,7 @@ func (o *observation) ofTarget(t *Target) clientImpact {
 	if why := o.unmeasured(); why != "" {
 		return impactf(ImpactUnknown, "%s", why)
 	}
-	_, _, polled := Extremes(o.during, guard.RemoteClients)
+	_, _, polled := Extremes(o.during, measure.RemoteClients)
 	switch {
 	case failed:
 		return impactf(ImpactUnknown, "%s, but it is unknown whose connections they were", o.rose(failure))
@@ -235,9 +235,9 @@ func (o *observation) doubt(t *Target) string {
 		return why
 	}
 	before, during := average(o.before), average(o.during)
-	waited := func(w guard.Figure) bool { return during[guard.Waiting+w] > before[guard.Waiting+w]+0.05 }
+	waited := func(w measure.Figure) bool { return during[measure.Waiting+w] > before[measure.Waiting+w]+0.05 }
 	switch {
-	case before[guard.Rate] == 0 || during[guard.Rate] == 0:
+	case before[measure.Rate] == 0 || during[measure.Rate] == 0:
 		return "the clients of " + o.pod + " sent too few statements to compare"
 	case o.killed():
 		return "the kernel killed processes of " + o.pod + ", so clients may have lost their connections"
@@ -248,15 +248,15 @@ func (o *observation) doubt(t *Target) string {
 	case !o.fault.needsRoundTrip():
 		return ""
 	}
-	low, _, baseline := Extremes(o.before, guard.RoundTrip)
-	_, _, measured := Extremes(o.during, guard.RoundTrip)
+	low, _, baseline := Extremes(o.before, measure.RoundTrip)
+	_, _, measured := Extremes(o.during, measure.RoundTrip)
 	if !baseline || !measured {
 		return "the round-trip time to the clients of " + o.pod + " was not measured both before and during the fault"
 	}
 	if o.fault.someClients {
 		low = 0 // the baseline is that of the slowest client, which the fault may not include
 	}
-	if limit, _ := o.limit(guard.RoundTrip); o.fault.kind == "net-delay" && low+o.fault.delay <= limit {
+	if limit, _ := o.limit(measure.RoundTrip); o.fault.kind == "net-delay" && low+o.fault.delay <= limit {
 		return "the delay is smaller than the normal variation of the round-trip time on " + o.pod
 	}
 	return ""
@@ -267,12 +267,12 @@ func (o *observation) doubt(t *Target) string {
 // sustained change counts.
 func (o *observation) ofBystander() clientImpact {
 	n := o.normal()
-	if limit, known := n.limits[guard.P99]; known && o.fault.kind == "net-delay" {
+	if limit, known := n.limits[measure.P99]; known && o.fault.kind == "net-delay" {
 		// A statement that waits for the target takes at least as long as the delay.
-		n.limits[guard.P99] = max(limit, o.fault.delay/2)
+		n.limits[measure.P99] = max(limit, o.fault.delay/2)
 	}
 	// After an earlier experiment, the baseline can be minutes old and from a different load.
-	rate, timed := o.latest[guard.Rate]
+	rate, timed := o.latest[measure.Rate]
 	stale := timed && rate < n.rate
 	if stale {
 		n.rate = 0
@@ -349,7 +349,7 @@ func (r *Report) judgeClients(t *Target, m *Memory) {
 
 // unseen explains why normal metrics do not show that a target was unaffected, or returns "".
 func (o *observation) unseen(t *Target, m *Memory) string {
-	_, _, hasLag := Extremes(o.during, guard.Lag)
+	_, _, hasLag := Extremes(o.during, measure.Lag)
 	switch {
 	case t.hadNoHits():
 		return ""
@@ -362,14 +362,14 @@ func (o *observation) unseen(t *Target, m *Memory) string {
 }
 
 // lingering names a measure by which clients are still affected in a step, or returns "".
-func (o *observation) lingering(s *guard.Step) string {
-	f, found := o.abnormal([]guard.Step{*s}, guard.RoundTrip, guard.Retransmissions, guard.FailedConnects, guard.Resets, guard.Abandoned)
+func (o *observation) lingering(s *measure.Step) string {
+	f, found := o.abnormal([]measure.Step{*s}, measure.RoundTrip, measure.Retransmissions, measure.FailedConnects, measure.Resets, measure.Abandoned)
 	if found {
 		return FigureTitle(f)
 	}
 
-	_, usualOldest, _ := Extremes(o.before, guard.OldestRunning)
-	if s.Figures[guard.OldestRunning] > usualOldest+stallSeconds {
+	_, usualOldest, _ := Extremes(o.before, measure.OldestRunning)
+	if s.Figures[measure.OldestRunning] > usualOldest+stallSeconds {
 		return "the age of the oldest running statement"
 	}
 	return ""

@@ -10,33 +10,33 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
-func busyFigures() guard.Figures {
-	return guard.Figures{guard.Rate: 8, guard.P99: 0.01, guard.Errors: 0, guard.Connections: 8, guard.RemoteClients: 8, guard.RoundTrip: 0.015, guard.Retransmissions: 0, guard.Resets: 0, guard.FailedConnects: 0}
+func busyFigures() measure.Figures {
+	return measure.Figures{measure.Rate: 8, measure.P99: 0.01, measure.Errors: 0, measure.Connections: 8, measure.RemoteClients: 8, measure.RoundTrip: 0.015, measure.Retransmissions: 0, measure.Resets: 0, measure.FailedConnects: 0}
 }
 
-func unusedFigures() guard.Figures {
-	return guard.Figures{guard.Rate: 0, guard.Errors: 0, guard.Connections: 0, guard.RemoteClients: 0, guard.Retransmissions: 0, guard.Resets: 0, guard.FailedConnects: 0}
+func unusedFigures() measure.Figures {
+	return measure.Figures{measure.Rate: 0, measure.Errors: 0, measure.Connections: 0, measure.RemoteClients: 0, measure.Retransmissions: 0, measure.Resets: 0, measure.FailedConnects: 0}
 }
 
 // history has the normal figures, overlaid with changed in the steps that start between from and to seconds after noon.
-func history(normal, changed guard.Figures, from, to int) Memory {
+func history(normal, changed measure.Figures, from, to int) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for at := -123; at < 100; at += 10 {
 		f := maps.Clone(normal)
 		if at >= from && at < to {
 			maps.Copy(f, changed)
 		}
-		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
 
-func steady(f guard.Figures) Memory { return history(f, nil, 0, 0) }
+func steady(f measure.Figures) Memory { return history(f, nil, 0, 0) }
 
 // shortFault returns the report of a fault that lasted 20 seconds on one target.
 func shortFault(fault string, target Memory, beside []Other, others ...Memory) *Report {
@@ -50,19 +50,19 @@ func shortFault(fault string, target Memory, beside []Other, others ...Memory) *
 }
 
 func TestVerdictOfEveryFaultKind(t *testing.T) {
-	slowNetwork, lossy := guard.Figures{guard.RoundTrip: 0.526}, guard.Figures{guard.Retransmissions: 3}
-	slow, failing, stalled := guard.Figures{guard.P99: 0.5}, guard.Figures{guard.Errors: 2}, guard.Figures{guard.Rate: 0}
+	slowNetwork, lossy := measure.Figures{measure.RoundTrip: 0.526}, measure.Figures{measure.Retransmissions: 3}
+	slow, failing, stalled := measure.Figures{measure.P99: 0.5}, measure.Figures{measure.Errors: 2}, measure.Figures{measure.Rate: 0}
 	groups := []struct {
 		kinds string
 		// harm is how suffering clients show, and quiet is the impact if no figure changes.
-		harm  guard.Figures
+		harm  measure.Figures
 		quiet Impact
 	}{
 		{"net-delay net-duplicate", slowNetwork, Unaffected},
 		{"net-reorder net-bandwidth net-impair", slowNetwork, ImpactUnknown},
 		{"net-loss net-corrupt", lossy, ImpactUnknown},
-		{"net-refuse connection-flood port-occupied descriptor-exhaustion thread-limit", guard.Figures{guard.FailedConnects: 2}, ImpactUnknown},
-		{"net-reset process-kill", guard.Figures{guard.Resets: 1}, ImpactUnknown},
+		{"net-refuse connection-flood port-occupied descriptor-exhaustion thread-limit", measure.Figures{measure.FailedConnects: 2}, ImpactUnknown},
+		{"net-reset process-kill", measure.Figures{measure.Resets: 1}, ImpactUnknown},
 		{"statement-delay statement-error", nil, Affected},
 		{"cpu-burn cpu-throttle memory-load memory-pressure disk-delay disk-throttle query-burst", slow, Unaffected},
 		{"disk-fill disk-full disk-read-only", failing, Unaffected},
@@ -93,7 +93,7 @@ func TestVerdictOfEveryFaultKind(t *testing.T) {
 			require.Equal(t, outcomeOf[g.quiet], v.Outcome, v.Text)
 			require.Equal(t, kind.Name != "freeze", v.Server == Unaffected, "a frozen server is never unaffected")
 
-			v = shortFault(fault, steady(guard.Figures{guard.CPU: 1}), nil).Verdict
+			v = shortFault(fault, steady(measure.Figures{measure.CPU: 1}), nil).Verdict
 			require.Equal(t, "unknown", v.Outcome, v.Text)
 			require.NotEqual(t, Unaffected, v.Clients, v.Text)
 		})
@@ -112,7 +112,7 @@ func TestAnExperimentOnIdleDatabasesIsInconclusive(t *testing.T) {
 }
 
 func TestNetworkDelayAffectsClientsButNotTheServer(t *testing.T) {
-	r := shortFault("net-delay delay=500ms", history(busyFigures(), guard.Figures{guard.RoundTrip: 0.526}, -3, 20), nil)
+	r := shortFault("net-delay delay=500ms", history(busyFigures(), measure.Figures{measure.RoundTrip: 0.526}, -3, 20), nil)
 	require.Equal(t, "The servers were not affected. The clients recovered within 7 s after the fault ended. "+
 		"Clients were affected: client round-trip time on orders-1 rose from 15 ms to 526 ms.", r.Verdict.Text)
 	status := r.Status()
@@ -128,7 +128,7 @@ func TestNetworkDelayAffectsClientsButNotTheServer(t *testing.T) {
 }
 
 func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
-	without := func(figures ...guard.Figure) guard.Figures {
+	without := func(figures ...measure.Figure) measure.Figures {
 		f := busyFigures()
 		for _, name := range figures {
 			delete(f, name)
@@ -137,7 +137,7 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 	}
 	const delay = "net-delay delay=500ms"
 	busy, unused := steady(busyFigures()), steady(unusedFigures())
-	primary := func(changed guard.Figures, from, to int) []Memory {
+	primary := func(changed measure.Figures, from, to int) []Memory {
 		return []Memory{history(busyFigures(), changed, from, to)}
 	}
 	for name, c := range map[string]struct {
@@ -147,21 +147,21 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 		want   Impact
 		says   string
 	}{
-		"older agent":          {delay, steady(without(guard.RoundTrip, guard.RemoteClients, guard.Retransmissions)), nil, ImpactUnknown, "was not measured"},
-		"no baseline":          {delay, history(without(guard.RoundTrip), guard.Figures{guard.RoundTrip: 0.5}, -3, 20), nil, ImpactUnknown, "was not measured"},
-		"unread replies":       {delay, steady(without(guard.Errors)), nil, ImpactUnknown, "could not be read"},
-		"delay within noise":   {"net-delay delay=5ms", history(busyFigures(), guard.Figures{guard.RoundTrip: 0.04}, -60, -40), nil, ImpactUnknown, "normal variation"},
+		"older agent":          {delay, steady(without(measure.RoundTrip, measure.RemoteClients, measure.Retransmissions)), nil, ImpactUnknown, "was not measured"},
+		"no baseline":          {delay, history(without(measure.RoundTrip), measure.Figures{measure.RoundTrip: 0.5}, -3, 20), nil, ImpactUnknown, "was not measured"},
+		"unread replies":       {delay, steady(without(measure.Errors)), nil, ImpactUnknown, "could not be read"},
+		"delay within noise":   {"net-delay delay=5ms", history(busyFigures(), measure.Figures{measure.RoundTrip: 0.04}, -60, -40), nil, ImpactUnknown, "normal variation"},
 		"no clients at all":    {delay, unused, []Memory{unused}, ImpactUnknown, "no client traffic"},
-		"waiting for a CPU":    {"cpu-burn", history(busyFigures(), guard.Figures{guard.Waiting + "run-queue": 0.5}, 0, 20), nil, ImpactUnknown, "CPU"},
-		"replication is reset": {"net-reset replication", history(busyFigures(), guard.Figures{guard.Resets: 1}, 0, 20), nil, ImpactUnknown, "whose"},
+		"waiting for a CPU":    {"cpu-burn", history(busyFigures(), measure.Figures{measure.Waiting + "run-queue": 0.5}, 0, 20), nil, ImpactUnknown, "CPU"},
+		"replication is reset": {"net-reset replication", history(busyFigures(), measure.Figures{measure.Resets: 1}, 0, 20), nil, ImpactUnknown, "whose"},
 		"unused replica":       {delay, unused, []Memory{busy}, Unaffected, "orders-1 had no clients"},
-		"unused replica lags":  {delay, history(unusedFigures(), guard.Figures{guard.Lag: 9}, 0, 20), []Memory{busy}, Unaffected, "no clients"},
-		"replica used earlier": {delay, history(unusedFigures(), guard.Figures{guard.Rate: 1}, -110, -90), []Memory{busy}, Unaffected, "no clients"},
-		"replica used lately":  {delay, history(unusedFigures(), guard.Figures{guard.Rate: 0.1}, -30, -20), []Memory{busy}, ImpactUnknown, "too few"},
-		"primary busy earlier": {delay, unused, primary(guard.Figures{guard.Rate: 500}, -120, -40), Unaffected, "no clients"},
-		"noisy primary":        {delay, unused, primary(guard.Figures{guard.P99: 0.1}, -3, 20), Unaffected, "no clients"},
-		"synchronous replica":  {delay, unused, primary(guard.Figures{guard.P99: 0.51}, -3, 20), Affected, "p99 latency on orders-0"},
-		"primary slow briefly": {delay, unused, primary(guard.Figures{guard.P99: 0.51}, 0, 10), ImpactUnknown, "too briefly"},
+		"unused replica lags":  {delay, history(unusedFigures(), measure.Figures{measure.Lag: 9}, 0, 20), []Memory{busy}, Unaffected, "no clients"},
+		"replica used earlier": {delay, history(unusedFigures(), measure.Figures{measure.Rate: 1}, -110, -90), []Memory{busy}, Unaffected, "no clients"},
+		"replica used lately":  {delay, history(unusedFigures(), measure.Figures{measure.Rate: 0.1}, -30, -20), []Memory{busy}, ImpactUnknown, "too few"},
+		"primary busy earlier": {delay, unused, primary(measure.Figures{measure.Rate: 500}, -120, -40), Unaffected, "no clients"},
+		"noisy primary":        {delay, unused, primary(measure.Figures{measure.P99: 0.1}, -3, 20), Unaffected, "no clients"},
+		"synchronous replica":  {delay, unused, primary(measure.Figures{measure.P99: 0.51}, -3, 20), Affected, "p99 latency on orders-0"},
+		"primary slow briefly": {delay, unused, primary(measure.Figures{measure.P99: 0.51}, 0, 10), ImpactUnknown, "too briefly"},
 		"primary not measured": {delay, unused, []Memory{{Missing: "no agent"}}, ImpactUnknown, "orders-0"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -175,8 +175,8 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 
 func TestStalledStatementsAreNotUndisturbed(t *testing.T) {
 	busy := busyFigures()
-	busy[guard.OldestRunning] = 0.01
-	stalled, unused := history(busy, guard.Figures{guard.OldestRunning: 17.5}, 0, 20), steady(unusedFigures())
+	busy[measure.OldestRunning] = 0.01
+	stalled, unused := history(busy, measure.Figures{measure.OldestRunning: 17.5}, 0, 20), steady(unusedFigures())
 	for name, r := range map[string]*Report{
 		"primary of a frozen replica": shortFault("freeze", unused, nil, stalled),
 		"target":                      shortFault("disk-throttle", stalled, nil),
@@ -186,19 +186,19 @@ func TestStalledStatementsAreNotUndisturbed(t *testing.T) {
 		require.Contains(t, r.Verdict.Text, "ran for at least 17 s", name)
 	}
 
-	busy[guard.OldestRunning] = 15
-	v := shortFault("freeze", unused, nil, history(busy, guard.Figures{guard.OldestRunning: 17.5}, 0, 20)).Verdict
+	busy[measure.OldestRunning] = 15
+	v := shortFault("freeze", unused, nil, history(busy, measure.Figures{measure.OldestRunning: 17.5}, 0, 20)).Verdict
 	require.Equal(t, Unaffected, v.Clients, "long statements are normal here: %s", v.Text)
 
-	steps := guard.Steps(&agentpb.HistoryReply{Steps: []*agentpb.HistoryStep{
+	steps := measure.Steps(&agentpb.HistoryReply{Steps: []*agentpb.HistoryStep{
 		{Length: durationpb.New(10 * time.Second), Statements: true, OldestRunning: durationpb.New(8 * time.Second)},
 	}})
-	require.Equal(t, 8.0, steps[0].Figures[guard.OldestRunning])
+	require.Equal(t, 8.0, steps[0].Figures[measure.OldestRunning])
 }
 
 func TestSlowClientDoesNotHideTheDelayOfAnother(t *testing.T) {
 	distant := busyFigures()
-	distant[guard.RoundTrip] = 0.1
+	distant[measure.RoundTrip] = 0.1
 	for fault, want := range map[string]Impact{
 		"net-delay delay=50ms peers=10.0.0.8":    ImpactUnknown,
 		"net-delay delay=50ms with pods app=web": ImpactUnknown,
@@ -211,14 +211,14 @@ func TestSlowClientDoesNotHideTheDelayOfAnother(t *testing.T) {
 
 func TestHarmFromAnotherExperimentIsNotAttributed(t *testing.T) {
 	next := []Other{{Name: "next", From: noon.Add(21 * time.Second), To: noon.Add(41 * time.Second)}}
-	r := shortFault("net-delay delay=500ms", steady(unusedFigures()), next, history(busyFigures(), guard.Figures{guard.Rate: 1}, 15, 40))
+	r := shortFault("net-delay delay=500ms", steady(unusedFigures()), next, history(busyFigures(), measure.Figures{measure.Rate: 1}, 15, 40))
 	require.Equal(t, Unaffected, r.Verdict.Clients, r.Verdict.Text)
 }
 
 func TestARateThatFellBeforeTheFaultIsNotAttributed(t *testing.T) {
 	earlier := []Other{{Name: "earlier", From: noon.Add(-45 * time.Second), To: noon.Add(-35 * time.Second)}}
 	verdict := func(fell int) Verdict {
-		primary := history(busyFigures(), guard.Figures{guard.Rate: 1}, fell, 100)
+		primary := history(busyFigures(), measure.Figures{measure.Rate: 1}, fell, 100)
 		return shortFault("net-delay delay=500ms", steady(unusedFigures()), earlier, primary).Verdict
 	}
 	v := verdict(-45)
@@ -229,7 +229,7 @@ func TestARateThatFellBeforeTheFaultIsNotAttributed(t *testing.T) {
 }
 
 func TestRecoveryIsUnknownWhileTheNetworkStaysSlow(t *testing.T) {
-	v := shortFault("net-delay delay=500ms", history(busyFigures(), guard.Figures{guard.RoundTrip: 0.5}, 0, 999), nil).Verdict
+	v := shortFault("net-delay delay=500ms", history(busyFigures(), measure.Figures{measure.RoundTrip: 0.5}, 0, 999), nil).Verdict
 	require.Equal(t, "unknown", v.Outcome)
 	require.Equal(t, Affected, v.Clients)
 }
@@ -250,7 +250,7 @@ func TestReplicationConnectionsAreNotClients(t *testing.T) {
 		{Length: length, PeerTraffic: &agentpb.PeerTraffic{}},
 		{Length: length},
 	}}, []string{"10.0.0.2"})
-	require.Equal(t, guard.Figures{guard.RoundTrip: 0.002, guard.Retransmissions: 2, guard.RemoteClients: 5, guard.Resets: 0.5, guard.FailedConnects: 2}, steps[0].Figures)
+	require.Equal(t, measure.Figures{measure.RoundTrip: 0.002, measure.Retransmissions: 2, measure.RemoteClients: 5, measure.Resets: 0.5, measure.FailedConnects: 2}, steps[0].Figures)
 	require.Empty(t, steps[1].Figures, "not polled")
 	require.Empty(t, steps[2].Figures, "older agent")
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
@@ -128,7 +128,7 @@ type activity struct {
 }
 
 // newMember converts an instance's history to the report's time.
-func (r *Report) newMember(m Bystander, steps []guard.Step) Member {
+func (r *Report) newMember(m Bystander, steps []measure.Step) Member {
 	x := Member{Pod: m.Pod, Node: m.Node, Missing: clip(m.Missing), cluster: m.Cluster, shard: m.Shard}
 	x.probed, x.probeFailure, x.inGroup = m.Probed, m.ProbeFailure, m.InGroup
 	for _, t := range m.Roles[:min(maxEvents, len(m.Roles))] {
@@ -142,7 +142,7 @@ func (r *Report) newMember(m Bystander, steps []guard.Step) Member {
 		x.Roles = append(x.Roles, s)
 	}
 	slices.SortStableFunc(x.Roles, func(a, b RoleStep) int { return cmp.Compare(a.At, b.At) })
-	measured := func(f guard.Figures, name guard.Figure) float64 {
+	measured := func(f measure.Figures, name measure.Figure) float64 {
 		if v, ok := f[name]; ok {
 			return v
 		}
@@ -154,8 +154,8 @@ func (r *Report) newMember(m Bystander, steps []guard.Step) Member {
 			rate = -1
 		}
 		x.steps = append(x.steps, activity{
-			span: span{s.At, s.End()}, rate: rate, lag: measured(s.Figures, guard.Lag),
-			oldest: s.Figures[guard.OldestRunning], abandoned: s.Figures[guard.Abandoned], p99: s.Figures[guard.P99],
+			span: span{s.At, s.End()}, rate: rate, lag: measured(s.Figures, measure.Lag),
+			oldest: s.Figures[measure.OldestRunning], abandoned: s.Figures[measure.Abandoned], p99: s.Figures[measure.P99],
 		})
 	}
 	return x

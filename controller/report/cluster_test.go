@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -15,14 +15,14 @@ import (
 func went(usual float64, from, to int, other float64, roles ...any) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour), Roles: turns(roles...)}
 	for at := -120; at < 120; at += 10 {
-		f := guard.Figures{guard.Rate: usual}
+		f := measure.Figures{measure.Rate: usual}
 		if at >= from && at < to {
-			f[guard.Rate] = other
+			f[measure.Rate] = other
 		}
 		if at < 0 && len(roles) > 1 && roles[1] == Replica {
-			f[guard.Lag] = 0.2
+			f[measure.Lag] = 0.2
 		}
-		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

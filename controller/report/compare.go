@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
@@ -33,14 +33,14 @@ func Table(all ...*Report) [][]string {
 		{"recovery", (*Report).worstRecovery},
 		{"recovery time (RTO)", func(r *Report) string { return r.worstOf(recoveryTime).Value(r.Canary, "at most") }},
 		{"data-loss window (RPO)", func(r *Report) string { return r.worstOf(dataLoss).Value(r.Canary, "about") }},
-		{"statements per second", func(r *Report) string { return r.worst(guard.Rate, false) }},
-		{"p99 latency", func(r *Report) string { return r.worst(guard.P99, true) }},
-		{"errors per second", func(r *Report) string { return r.worst(guard.Errors, true) }},
-		{FigureTitle(guard.RoundTrip), func(r *Report) string { return r.worst(guard.RoundTrip, true) }},
-		{FigureTitle(guard.Retransmissions), func(r *Report) string { return r.worst(guard.Retransmissions, true) }},
-		{FigureTitle(guard.Resets), func(r *Report) string { return r.worst(guard.Resets, true) }},
-		{FigureTitle(guard.FailedConnects), func(r *Report) string { return r.worst(guard.FailedConnects, true) }},
-		{"replication lag", func(r *Report) string { return r.worst(guard.Lag, true) }},
+		{"statements per second", func(r *Report) string { return r.worst(measure.Rate, false) }},
+		{"p99 latency", func(r *Report) string { return r.worst(measure.P99, true) }},
+		{"errors per second", func(r *Report) string { return r.worst(measure.Errors, true) }},
+		{FigureTitle(measure.RoundTrip), func(r *Report) string { return r.worst(measure.RoundTrip, true) }},
+		{FigureTitle(measure.Retransmissions), func(r *Report) string { return r.worst(measure.Retransmissions, true) }},
+		{FigureTitle(measure.Resets), func(r *Report) string { return r.worst(measure.Resets, true) }},
+		{FigureTitle(measure.FailedConnects), func(r *Report) string { return r.worst(measure.FailedConnects, true) }},
+		{"replication lag", func(r *Report) string { return r.worst(measure.Lag, true) }},
 	}
 	var out [][]string
 	for _, l := range lines {
@@ -55,8 +55,8 @@ func Table(all ...*Report) [][]string {
 
 // worst formats a metric before and during the fault, for the most affected target. up is true if higher
 // values are worse.
-func (r *Report) worst(f guard.Figure, up bool) string {
-	if f == guard.Errors && slices.ContainsFunc(r.Targets, func(t Target) bool { return t.ErrorsUnknown != "" }) {
+func (r *Report) worst(f measure.Figure, up bool) string {
+	if f == measure.Errors && slices.ContainsFunc(r.Targets, func(t Target) bool { return t.ErrorsUnknown != "" }) {
 		return "unknown"
 	}
 	t := r.MostAffected(f, up)
@@ -71,7 +71,7 @@ func (r *Report) worst(f guard.Figure, up bool) string {
 }
 
 // MostAffected returns the target on which a metric worsened most, or nil if it was not measured on any.
-func (r *Report) MostAffected(f guard.Figure, up bool) *Target {
+func (r *Report) MostAffected(f measure.Figure, up bool) *Target {
 	var worst *Target
 	hurt := 0.0
 	for i := range r.Targets {

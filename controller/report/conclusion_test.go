@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/verdict"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
@@ -35,16 +35,16 @@ func frozen(role Role, seconds int) *v1alpha1.ChaosExperiment {
 func serving(before, during, after float64, roles ...any) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour), Roles: turns(roles...)}
 	for at := -120; at < 140; at += 10 {
-		f := guard.Figures{guard.Rate: after, guard.Errors: 0, guard.RemoteClients: 0}
+		f := measure.Figures{measure.Rate: after, measure.Errors: 0, measure.RemoteClients: 0}
 		if at < 0 {
-			f[guard.Rate] = before
+			f[measure.Rate] = before
 		} else if at < 60 {
-			f[guard.Rate] = during
+			f[measure.Rate] = during
 		}
-		if f[guard.Rate] > 0 {
-			f[guard.P99] = 0.01
+		if f[measure.Rate] > 0 {
+			f[measure.P99] = 0.01
 		}
-		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
@@ -144,16 +144,16 @@ func TestAFrozenReplicaWithoutClientsIsNotUndisturbed(t *testing.T) {
 }
 
 func TestFindingsNameTheirMeasure(t *testing.T) {
-	stalled := of(0, func(s *guard.Step) { s.Figures[guard.Rate] = 0 })
+	stalled := of(0, func(s *measure.Step) { s.Figures[measure.Rate] = 0 })
 	require.Contains(t, fmt.Sprint(stalled.Targets[0].Findings), "answered for at least")
 
-	slow := of(3, func(s *guard.Step) { s.Figures[guard.Lag] = 9 })
+	slow := of(3, func(s *measure.Step) { s.Figures[measure.Lag] = 9 })
 	require.Contains(t, fmt.Sprint(slow.Targets[0].Findings), "measured by replication lag]")
 }
 
 func TestTheComparisonHasTheChartsOfItsReports(t *testing.T) {
 	r := reportOn(frozen(Replica, 60), serving(100, 0, 100), Memory{})
-	require.NotContains(t, r.Targets[0].During, guard.P99)
+	require.NotContains(t, r.Targets[0].During, measure.P99)
 
 	var page strings.Builder
 	require.NoError(t, Pages.Beside("a", "b", r, r).Render(&page))

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
@@ -68,7 +68,7 @@ func (r *Report) findDeparture(m *Member, shard []Member) {
 	}
 
 	t.ClientsGone = fmt.Sprintf("%s on %s fell from %s to %s and stayed there",
-		FigureTitle(guard.Rate), t.Pod, units.Number(usual), units.Number(after.mean()))
+		FigureTitle(measure.Rate), t.Pod, units.Number(usual), units.Number(after.mean()))
 	r.departures = append(r.departures, departure{t.ClientsGone, certain})
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 // failedOver is in the message of each verdict that names a failover.
@@ -67,6 +67,6 @@ func (t *Target) wasDeposed(r *Report, m *Memory) bool {
 }
 
 func deposed(t *Target, _ *Report) *Finding {
-	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.Changed(guard.Rate, guard.Connections),
+	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.Changed(measure.Rate, measure.Connections),
 		"compare the recovery time (RTO) and the data loss (RPO) of its shard with your objectives"}
 }

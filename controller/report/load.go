@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
-func loadOf(class state.WaitClass) guard.Figure { return guard.Load + guard.Figure(class) }
+func loadOf(class state.WaitClass) measure.Figure { return measure.Load + measure.Figure(class) }
 
-func LoadFigures() (all []guard.Figure) {
+func LoadFigures() (all []measure.Figure) {
 	for _, class := range state.WaitClasses() {
 		all = append(all, loadOf(class))
 	}
@@ -23,8 +23,8 @@ var loadAdvice = map[state.WaitClass]string{
 	state.WaitCPU:      "find the statements that use the CPU with `kubectl mooring top`",
 	state.WaitRunQueue: "raise the CPU limit, give the instance dedicated CPU cores, or reduce the number of active connections",
 	state.WaitQueued:   "find the statements that occupy the server's threads with `kubectl mooring top`",
-	state.WaitDisk:     waits[guard.Waiting+"io"][1],
-	state.WaitClient:   waits[guard.Waiting+"client"][1],
+	state.WaitDisk:     waits[measure.Waiting+"io"][1],
+	state.WaitClient:   waits[measure.Waiting+"client"][1],
 	state.WaitAsleep:   "check for lock waits and synchronous replication, and for a slow log flush",
 }
 
@@ -32,12 +32,12 @@ var loadAdvice = map[state.WaitClass]string{
 // fault. It returns false if no class does, or if that time is unattributed.
 func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 	figures := t.underFault()
-	if t.Before[guard.Rate] <= 0 || figures[guard.Rate] <= 0 {
+	if t.Before[measure.Rate] <= 0 || figures[measure.Rate] <= 0 {
 		return false
 	}
 	before, during := t.Before.Interval(), figures.Interval()
 	added := func(class state.WaitClass) float64 {
-		return max(0, during.Waits().Of(class).Seconds()/figures[guard.Rate]-before.Waits().Of(class).Seconds()/t.Before[guard.Rate])
+		return max(0, during.Waits().Of(class).Seconds()/figures[measure.Rate]-before.Waits().Of(class).Seconds()/t.Before[measure.Rate])
 	}
 	var total float64
 	for _, class := range state.WaitClasses() {
@@ -54,7 +54,7 @@ func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 	f.Evidence = append(f.Evidence, evidence)
 	// Prefer a more specific cause. Sessions also sleep or queue while they wait for a task that lacks a
 	// resource, and run-queue time includes throttling.
-	grew := func(w guard.Figure) bool { return figures[guard.Waiting+w] > t.Before[guard.Waiting+w]+0.05 }
+	grew := func(w measure.Figure) bool { return figures[measure.Waiting+w] > t.Before[measure.Waiting+w]+0.05 }
 	throttled := during.Throttled() && during.ThrottledTime > before.ThrottledTime
 	advice, known := loadAdvice[class]
 	if !known || grew("memory") || class == state.WaitRunQueue && throttled ||
@@ -69,9 +69,9 @@ func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 }
 
 func statementsAbandoned(t *Target, _ *Report) *Finding {
-	if max(t.underFault()[guard.Abandoned], t.After[guard.Abandoned]) <= 1.5*t.Before[guard.Abandoned] {
+	if max(t.underFault()[measure.Abandoned], t.After[measure.Abandoned]) <= 1.5*t.Before[measure.Abandoned] {
 		return nil
 	}
-	return &Finding{warning, "Clients gave up on statements", t.Changed(guard.Abandoned),
+	return &Finding{warning, "Clients gave up on statements", t.Changed(measure.Abandoned),
 		"set a statement timeout on the server below that of the clients, and check that a retry cannot repeat a write"}
 }

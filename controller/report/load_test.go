@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -29,14 +29,14 @@ func splitReport(during *agentpb.TimeSplit) *Report {
 		}
 		h.Steps = append(h.Steps, s)
 	}
-	return New(experiment(), noon.Add(3*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return Memory{Steps: guard.Steps(h)} })
+	return New(experiment(), noon.Add(3*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return Memory{Steps: measure.Steps(h)} })
 }
 
 func TestAReportShowsWhereTheTimeWent(t *testing.T) {
 	r := splitReport(&agentpb.TimeSplit{Cpu: durationpb.New(time.Second), Disk: durationpb.New(19 * time.Second)})
 	target := r.Targets[0]
-	require.InDelta(t, 1.9, target.During[guard.Load+"disk"], 1e-9)
-	require.InDelta(t, 0.5, target.During[guard.Abandoned], 1e-9)
+	require.InDelta(t, 1.9, target.During[measure.Load+"disk"], 1e-9)
+	require.InDelta(t, 0.5, target.During[measure.Abandoned], 1e-9)
 	require.Contains(t, fmt.Sprint(target.Findings), "Statement latency increased: waiting for disk")
 	require.Contains(t, fmt.Sprint(target.Findings), "Clients gave up on statements")
 

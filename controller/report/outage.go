@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
@@ -22,7 +22,7 @@ const (
 )
 
 // within reports whether a step describes only the time of a fault.
-func within(s *guard.Step, lasted float64) bool {
+func within(s *measure.Step, lasted float64) bool {
 	if s.Away {
 		return s.At < max(lasted, 0.001) // the instance was absent in every part of the step
 	}
@@ -30,14 +30,14 @@ func within(s *guard.Step, lasted float64) bool {
 }
 
 // answeredRate returns the statements per second whose reply reached a client.
-func answeredRate(f guard.Figures) (rate float64, known bool) {
-	rate, known = f[guard.Rate]
-	return max(0, rate-f[guard.Abandoned]), known
+func answeredRate(f measure.Figures) (rate float64, known bool) {
+	rate, known = f[measure.Rate]
+	return max(0, rate-f[measure.Abandoned]), known
 }
 
 // measureDuring sets the averages of the steps that overlap the fault. later are the steps after them.
-func (t *Target) measureDuring(r *Report, overlapping, later []guard.Step) {
-	var inside []guard.Step
+func (t *Target) measureDuring(r *Report, overlapping, later []measure.Step) {
+	var inside []measure.Step
 	for _, s := range overlapping {
 		if within(&s, r.Lasted) {
 			s.Figures = t.withoutStaleFigures(s.Figures)
@@ -52,36 +52,36 @@ func (t *Target) measureDuring(r *Report, overlapping, later []guard.Step) {
 
 	// A server that is cut off learns of its lag only afterwards.
 	for _, s := range slices.Concat(overlapping, later) {
-		lagAtEnd := s.Figures[guard.Lag] - max(0, s.End()-r.Lasted)
-		_, seen, _ := Extremes(inside, guard.Lag)
-		if usual := t.Before[guard.Lag] + 1; seen <= usual && lagAtEnd > usual+s.Seconds {
-			delete(t.During, guard.Lag)
+		lagAtEnd := s.Figures[measure.Lag] - max(0, s.End()-r.Lasted)
+		_, seen, _ := Extremes(inside, measure.Lag)
+		if usual := t.Before[measure.Lag] + 1; seen <= usual && lagAtEnd > usual+s.Seconds {
+			delete(t.During, measure.Lag)
 		}
 	}
 }
 
 // withoutStaleFigures omits the good latencies of a step in which nothing was answered. They are those of probes, or
 // of the time before.
-func (t *Target) withoutStaleFigures(f guard.Figures) guard.Figures {
+func (t *Target) withoutStaleFigures(f measure.Figures) measure.Figures {
 	rate, known := answeredRate(f)
-	if usual := t.Before[guard.Rate]; !known || usual < 1 || rate >= stalledShare*usual {
+	if usual := t.Before[measure.Rate]; !known || usual < 1 || rate >= stalledShare*usual {
 		return f
 	}
 
 	f = maps.Clone(f)
-	for _, latency := range []guard.Figure{guard.P50, guard.P99, guard.RoundTrip} {
+	for _, latency := range []measure.Figure{measure.P50, measure.P99, measure.RoundTrip} {
 		if f[latency] <= 1.5*t.Before[latency] {
 			delete(f, latency)
 		}
 	}
-	if f[guard.Lag] <= t.Before[guard.Lag] {
-		delete(f, guard.Lag)
+	if f[measure.Lag] <= t.Before[measure.Lag] {
+		delete(f, measure.Lag)
 	}
 	return f
 }
 
 // underFault returns the averages that show the fault's effect best. Those of a short fault understate it.
-func (t *Target) underFault() guard.Figures {
+func (t *Target) underFault() measure.Figures {
 	if t.around != nil {
 		return t.around
 	}
@@ -89,7 +89,7 @@ func (t *Target) underFault() guard.Figures {
 }
 
 // outage returns the steps that overlap the fault, and those that follow for as long as the harm lasts.
-func (o *observation) outage(harmed func(*guard.Step) bool) []guard.Step {
+func (o *observation) outage(harmed func(*measure.Step) bool) []measure.Step {
 	steps := slices.Clone(o.during)
 	for i := range o.after {
 		if !harmed(&o.after[i]) {
@@ -102,7 +102,7 @@ func (o *observation) outage(harmed func(*guard.Step) bool) []guard.Step {
 
 // fell describes the lowest statement rate of the whole outage.
 func (o *observation) fell(n normal) string {
-	low := func(s *guard.Step) bool {
+	low := func(s *measure.Step) bool {
 		rate, known := answeredRate(s.Figures)
 		return known && rate < n.rate
 	}
@@ -116,8 +116,8 @@ func (o *observation) fell(n normal) string {
 		}
 	}
 
-	usual := guard.Figures{guard.Rate: baselineRate(o.before, average(o.before)[guard.Rate])}
-	text := fmt.Sprintf("%s on %s fell from %s to %s", FigureTitle(guard.Rate), o.pod, guard.Rate.Text(usual), units.Number(lowest))
+	usual := measure.Figures{measure.Rate: baselineRate(o.before, average(o.before)[measure.Rate])}
+	text := fmt.Sprintf("%s on %s fell from %s to %s", FigureTitle(measure.Rate), o.pod, measure.Rate.Text(usual), units.Number(lowest))
 	if !exact {
 		text += " or less"
 	}
@@ -127,7 +127,7 @@ func (o *observation) fell(n normal) string {
 // stopped reports whether the server answered almost nothing in a step of the fault.
 func (o *observation) stopped(n normal) bool {
 	usual := 2 * n.rate
-	return slices.ContainsFunc(o.during, func(s guard.Step) bool {
+	return slices.ContainsFunc(o.during, func(s measure.Step) bool {
 		rate, known := answeredRate(s.Figures)
 		return known && rate < stalledShare*usual
 	})
@@ -274,15 +274,15 @@ func abandonedLimit(usual float64) float64 { return 1.5*usual + 0.25 }
 
 // blocked describes statements that were blocked for a whole step of the fault, or returns "".
 func (o *observation) blocked() string {
-	inside := slices.DeleteFunc(slices.Clone(o.during), func(s guard.Step) bool { return !within(&s, o.lasted) })
-	_, usualOldest, baseline := Extremes(o.before, guard.OldestRunning)
-	if _, oldest, _ := Extremes(inside, guard.OldestRunning); baseline && oldest > usualOldest+stallSeconds {
-		_, oldest, _ = Extremes(o.during, guard.OldestRunning)
+	inside := slices.DeleteFunc(slices.Clone(o.during), func(s measure.Step) bool { return !within(&s, o.lasted) })
+	_, usualOldest, baseline := Extremes(o.before, measure.OldestRunning)
+	if _, oldest, _ := Extremes(inside, measure.OldestRunning); baseline && oldest > usualOldest+stallSeconds {
+		_, oldest, _ = Extremes(o.during, measure.OldestRunning)
 		return fmt.Sprintf("a statement on %s was blocked, and ran for at least %.0f s", o.pod, math.Floor(oldest))
 	}
 
-	_, usual, baseline := Extremes(o.before, guard.Abandoned)
-	if _, abandoned, _ := Extremes(inside, guard.Abandoned); baseline && abandoned > abandonedLimit(usual) {
+	_, usual, baseline := Extremes(o.before, measure.Abandoned)
+	if _, abandoned, _ := Extremes(inside, measure.Abandoned); baseline && abandoned > abandonedLimit(usual) {
 		return fmt.Sprintf("statements on %s were blocked until their clients gave up, %s per second", o.pod, units.Number(abandoned))
 	}
 	return ""

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -33,13 +33,13 @@ func cutOff(offset, outage int) Memory {
 		}
 
 		f := busyFigures()
-		f[guard.Rate] = float64(answered) / 10
-		f[guard.Lag] = 0
+		f[measure.Rate] = float64(answered) / 10
+		f[measure.Lag] = 0
 		if answered == 0 {
-			f[guard.Retransmissions] = 2
-			delete(f, guard.P99)
+			f[measure.Retransmissions] = 2
+			delete(f, measure.P99)
 		}
-		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(start) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(start) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
@@ -57,8 +57,8 @@ func TestATotalOutageAtAnyOffsetAgreesWithItsClient(t *testing.T) {
 				require.NotEqual(t, Unaffected, r.Verdict.Clients)
 
 				during := r.Targets[0].During
-				require.Zero(t, during[guard.Rate])
-				for _, f := range []guard.Figure{guard.P99, guard.RoundTrip, guard.Lag} {
+				require.Zero(t, during[measure.Rate])
+				for _, f := range []measure.Figure{measure.P99, measure.RoundTrip, measure.Lag} {
 					require.Equal(t, "not measured", f.Text(during))
 				}
 
@@ -74,13 +74,13 @@ func TestATotalOutageAtAnyOffsetAgreesWithItsClient(t *testing.T) {
 
 func TestBlockedWritesAreAnOutage(t *testing.T) {
 	normal := busyFigures()
-	normal[guard.OldestRunning] = 0.01
-	normal[guard.Abandoned] = 0
+	normal[measure.OldestRunning] = 0.01
+	normal[measure.Abandoned] = 0
 
-	for name, blocked := range map[string]guard.Figures{
-		"clients wait":    {guard.OldestRunning: 17},
-		"clients cancel":  {guard.P99: 2.18},
-		"clients give up": {guard.Abandoned: 2},
+	for name, blocked := range map[string]measure.Figures{
+		"clients wait":    {measure.OldestRunning: 17},
+		"clients cancel":  {measure.P99: 2.18},
+		"clients give up": {measure.Abandoned: 2},
 	} {
 		primary := Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders", Memory: history(normal, blocked, -3, 30)}
 		primary.Roles = turns(-3000, Primary)
@@ -97,7 +97,7 @@ func TestBlockedWritesAreAnOutage(t *testing.T) {
 
 func TestAReportDoesNotAdviseAgainstItsFault(t *testing.T) {
 	advice := func(fault string) (all string) {
-		m := history(busyFigures(), guard.Figures{guard.P99: 5, guard.Waiting + "throttled": 2}, -3, 30)
+		m := history(busyFigures(), measure.Figures{measure.P99: 5, measure.Waiting + "throttled": 2}, -3, 30)
 		m.Findings = []Diagnosed{{Finding: Finding{Title: "waiting for a CPU", Next: "raise the CPU limit"}, Since: noon}}
 		for _, f := range reportOf(fault, 30*time.Second, m).Targets[0].Findings {
 			all += f.Title + ": " + f.Next + "\n"

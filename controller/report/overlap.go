@@ -3,7 +3,7 @@ package report
 import (
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -28,7 +28,7 @@ func Reach(e *v1alpha1.ChaosExperiment, beside []Other) time.Time {
 }
 
 // quiet reports whether a step overlaps neither another experiment nor the recovery period after it.
-func (r *Report) quiet(s *guard.Step) bool {
+func (r *Report) quiet(s *measure.Step) bool {
 	from, to := r.at(s.At), r.at(s.End())
 	for _, o := range r.otherExperiments {
 		if o.From.Before(to) && o.To.Add(BackWithin).After(from) {

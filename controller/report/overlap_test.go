@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -15,13 +15,13 @@ import (
 func broken(spans ...span) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for at := -600.0; at < 140; at += 10 {
-		f := guard.Figures{guard.Rate: 800, guard.P99: 0.009}
+		f := measure.Figures{measure.Rate: 800, measure.P99: 0.009}
 		for _, s := range spans {
 			if at >= s.from && at < s.to {
-				f[guard.P99] = 0.2
+				f[measure.P99] = 0.2
 			}
 		}
-		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: guard.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

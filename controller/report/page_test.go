@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -95,7 +95,7 @@ func TestThePageSaysWhoAskedAndWhoApproved(t *testing.T) {
 func TestTwoRunsAreInOneChart(t *testing.T) {
 	once, again := sample(), sample()
 	again.Lasted, again.To = 120, again.To+60
-	again.Targets[0].During[guard.P99] *= 2
+	again.Targets[0].During[measure.P99] *= 2
 	var b strings.Builder
 	require.NoError(t, Pages.Beside("monday", "<b>tuesday", once, again).Render(&b))
 	_, texts := outline(t, b.String())
@@ -135,14 +135,14 @@ func TestAnyFiguresCanBeDrawn(t *testing.T) {
 		m.Begin = noon.Add(-time.Hour)
 		value := rapid.OneOf(rapid.Float64(), rapid.Just(math.Inf(1)), rapid.Just(math.NaN()), rapid.Just(0.0))
 		for range rapid.IntRange(0, 20).Draw(t, "steps") {
-			s := guard.Step{Seconds: rapid.Float64Range(0, 1e5).Draw(t, "length"), Figures: guard.Figures{}}
-			for _, f := range []guard.Figure{guard.Rate, guard.P50, guard.P99, guard.Errors, guard.Lag, guard.CPU, guard.MemoryInUse} {
+			s := measure.Step{Seconds: rapid.Float64Range(0, 1e5).Draw(t, "length"), Figures: measure.Figures{}}
+			for _, f := range []measure.Figure{measure.Rate, measure.P50, measure.P99, measure.Errors, measure.Lag, measure.CPU, measure.MemoryInUse} {
 				if rapid.Bool().Draw(t, "known") {
 					s.Figures[f] = value.Draw(t, string(f))
 				}
 			}
 			start := noon.Add(time.Duration(rapid.IntRange(-1e5, 1e5).Draw(t, "start")) * time.Second)
-			m.Steps = append(m.Steps, guard.Measured{Start: start, Step: s})
+			m.Steps = append(m.Steps, measure.Measured{Start: start, Step: s})
 		}
 		for range rapid.IntRange(0, 5).Draw(t, "roles") {
 			at := func(name string) time.Time { return noon.Add(time.Duration(rapid.Int64().Draw(t, name))) }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 const (
@@ -20,8 +20,8 @@ const (
 // withAbsence fills each gap in the history since the fault started with a step that marks the instance
 // as absent, for example after its pod was killed. The agent records the restart in the step after the
 // gap, so the restart is moved into the new step.
-func withAbsence(steps []guard.Step) []guard.Step {
-	var out []guard.Step
+func withAbsence(steps []measure.Step) []measure.Step {
+	var out []measure.Step
 	for i, s := range steps {
 		if i > 0 && s.At > 0 && s.At-steps[i-1].End() > longStep.Seconds() {
 			gone := absentStep(steps[i-1].End(), s.At, &s)
@@ -34,7 +34,7 @@ func withAbsence(steps []guard.Step) []guard.Step {
 }
 
 // withFinalAbsence appends an absent step if the instance had not returned by the end of the report.
-func withFinalAbsence(steps []guard.Step, to float64) []guard.Step {
+func withFinalAbsence(steps []measure.Step, to float64) []measure.Step {
 	if n := len(steps); n > 0 && to-steps[n-1].End() > goneAfter.Seconds() {
 		return append(steps, absentStep(steps[n-1].End(), to, &steps[n-1]))
 	}
@@ -43,11 +43,11 @@ func withFinalAbsence(steps []guard.Step, to float64) []guard.Step {
 
 // absentStep returns a step in which the instance was absent. Its statement rate is zero if other has a rate,
 // and unknown otherwise.
-func absentStep(from, to float64, other *guard.Step) guard.Step {
+func absentStep(from, to float64, other *measure.Step) measure.Step {
 	from = max(0, from)
-	s := guard.Step{At: round(from), Seconds: round(to - from), Figures: guard.Figures{}, Away: true}
-	if _, measured := other.Figures[guard.Rate]; measured {
-		s.Figures[guard.Rate] = 0
+	s := measure.Step{At: round(from), Seconds: round(to - from), Figures: measure.Figures{}, Away: true}
+	if _, measured := other.Figures[measure.Rate]; measured {
+		s.Figures[measure.Rate] = 0
 	}
 	return s
 }
@@ -78,7 +78,7 @@ func round(v float64) float64 { return math.Round(v*1000) / 1000 }
 
 // measure fills in the averages and the recovery.
 func (t *Target) measure(r *Report, m *Memory) {
-	var before, rest []guard.Step
+	var before, rest []measure.Step
 	noisy := false
 	for _, s := range t.Steps {
 		switch {
@@ -94,11 +94,11 @@ func (t *Target) measure(r *Report, m *Memory) {
 		r.missing("Baseline of %s: other experiments affected its database cluster shortly before this one", t.Pod)
 	}
 	// An instantaneous fault, such as a signal, is assigned the step in which it occurred.
-	in := func(s guard.Step) bool { return s.At < max(r.Lasted, 0.001) }
+	in := func(s measure.Step) bool { return s.At < max(r.Lasted, 0.001) }
 	t.ErrorsUnknown = errorsUnknown(rest)
 	t.Before = average(before)
 	later := slices.DeleteFunc(slices.Clone(rest), in)
-	t.measureDuring(r, slices.DeleteFunc(slices.Clone(rest), func(s guard.Step) bool { return !in(s) }), later)
+	t.measureDuring(r, slices.DeleteFunc(slices.Clone(rest), func(s measure.Step) bool { return !in(s) }), later)
 	t.After = average(later)
 	t.Recovery = t.recovered(r, m, normalOf(before), rest)
 	if late, seen := r.lateRecovery(t); seen && t.Recovery.State == NotYet {
@@ -113,7 +113,7 @@ func (t *Target) measure(r *Report, m *Memory) {
 // recovered determines the recovery of a target. It tolerates a lower statement rate after the fault,
 // because clients may be idle or use another instance. After a promotion or demotion, which may be the
 // expected result, it ignores rate and latency.
-func (t *Target) recovered(r *Report, m *Memory, n normal, steps []guard.Step) Recovery {
+func (t *Target) recovered(r *Report, m *Memory, n normal, steps []measure.Step) Recovery {
 	last := Turn{Role: Untold}
 	if k := len(m.Roles); k > 0 {
 		last = m.Roles[k-1]
@@ -163,21 +163,21 @@ func (r *Report) recoveryFromSilence(m *Memory) Recovery {
 }
 
 // answersNothing reports whether clients are connected but no statement was answered after the fault ended.
-func answersNothing(steps []guard.Step, lasted float64) bool {
-	answered := func(s guard.Step) bool { return s.At >= lasted && s.Figures[guard.Rate] > 0 }
-	return !slices.ContainsFunc(steps, answered) && steps[len(steps)-1].Figures[guard.Connections] > 0
+func answersNothing(steps []measure.Step, lasted float64) bool {
+	answered := func(s measure.Step) bool { return s.At >= lasted && s.Figures[measure.Rate] > 0 }
+	return !slices.ContainsFunc(steps, answered) && steps[len(steps)-1].Figures[measure.Connections] > 0
 }
 
 // average returns the time-weighted average of each metric, over the steps that have it.
-func average(steps []guard.Step) guard.Figures {
-	sum, length := guard.Figures{}, guard.Figures{}
+func average(steps []measure.Step) measure.Figures {
+	sum, length := measure.Figures{}, measure.Figures{}
 	for _, s := range steps {
 		for f, v := range s.Figures {
 			sum[f] += v * s.Seconds
 			length[f] += s.Seconds
 		}
 	}
-	maps.DeleteFunc(sum, func(f guard.Figure, _ float64) bool { return length[f] <= 0 })
+	maps.DeleteFunc(sum, func(f measure.Figure, _ float64) bool { return length[f] <= 0 })
 	for f := range sum {
 		sum[f] = significant(sum[f] / length[f])
 	}
@@ -205,7 +205,7 @@ type normal struct {
 	// rate is the minimum statements per second, or 0 for no minimum. limits has the maximum of
 	// each other metric.
 	rate   float64
-	limits guard.Figures
+	limits measure.Figures
 	// failing is the share of statements that failed. work roughly estimates the number of concurrent
 	// statements.
 	failing, work float64
@@ -217,19 +217,19 @@ type normal struct {
 }
 
 // normalOf derives the normal range from the baseline steps, with a margin for normal variation.
-func normalOf(before []guard.Step) normal {
-	n := normal{limits: guard.Figures{}, rateUntil: math.Inf(1), changed: math.Inf(1)}
+func normalOf(before []measure.Step) normal {
+	n := normal{limits: measure.Figures{}, rateUntil: math.Inf(1), changed: math.Inf(1)}
 	mean := average(before)
 	// Below one statement per second, a step without statements is normal.
-	if rate := baselineRate(before, mean[guard.Rate]); rate >= 1 {
+	if rate := baselineRate(before, mean[measure.Rate]); rate >= 1 {
 		errors, _ := mean.LeastErrors()
-		n.rate, n.failing, n.work = rate/2, errors/mean[guard.Rate], rate*mean[guard.P99]
+		n.rate, n.failing, n.work = rate/2, errors/mean[measure.Rate], rate*mean[measure.P99]
 	}
 	for _, s := range before {
 		for _, rule := range []struct {
-			figure      guard.Figure
+			figure      measure.Figure
 			times, plus float64
-		}{{guard.P99, 1.5, 0.001}, {guard.Errors, 1.5, 0.1}, {guard.Lag, 1, 1}} {
+		}{{measure.P99, 1.5, 0.001}, {measure.Errors, 1.5, 0.1}, {measure.Lag, 1, 1}} {
 			if v, ok := s.Figures.Least(rule.figure); ok {
 				n.limits[rule.figure] = max(n.limits[rule.figure], v*rule.times+rule.plus)
 			}
@@ -238,10 +238,10 @@ func normalOf(before []guard.Step) normal {
 	return n
 }
 
-func (n normal) contains(s *guard.Step) bool { return len(n.deviations(s)) == 0 }
+func (n normal) contains(s *measure.Step) bool { return len(n.deviations(s)) == 0 }
 
 // deviations names the measures that are outside the normal range in a step.
-func (n normal) deviations(s *guard.Step) []string {
+func (n normal) deviations(s *measure.Step) []string {
 	if s.Restarts > 0 || s.Away {
 		return []string{"the restart of its server"}
 	}
@@ -250,16 +250,16 @@ func (n normal) deviations(s *guard.Step) []string {
 	rate, timed := answeredRate(s.Figures)
 	other := s.End() > n.changed
 	if timed && rate < n.rate && s.At < n.rateUntil && !other {
-		names = append(names, FigureTitle(guard.Rate))
+		names = append(names, FigureTitle(measure.Rate))
 	}
 	for f, most := range n.limits {
 		v, ok := s.Figures.Least(f)
 		switch {
 		case !ok || v <= most:
-		case f == guard.P99 && (other || timed && rate*v < n.work/10):
+		case f == measure.P99 && (other || timed && rate*v < n.work/10):
 			// If the load has almost stopped, the remaining statements, such as health checks, are not
 			// comparable.
-		case f == guard.Errors && v <= 1.5*n.failing*rate: // the load grew, but the share of errors did not
+		case f == measure.Errors && v <= 1.5*n.failing*rate: // the load grew, but the share of errors did not
 		default:
 			names = append(names, FigureTitle(f))
 		}
@@ -270,7 +270,7 @@ func (n normal) deviations(s *guard.Step) []string {
 
 // recovery derives the recovery from the last abnormal step. steps start with the fault, and lasted is
 // the fault's duration in seconds.
-func recovery(n normal, steps []guard.Step, lasted float64) Recovery {
+func recovery(n normal, steps []measure.Step, lasted float64) Recovery {
 	end := len(steps) - 1
 	gone := end >= 0 && steps[end].Away // an absent instance needs no baseline
 	if end < 0 || !gone && (n.rate == 0 && len(n.limits) == 0 || steps[end].At < lasted) {
@@ -278,7 +278,7 @@ func recovery(n normal, steps []guard.Step, lasted float64) Recovery {
 	}
 	// An instance that is normal in the first step after BackWithin has recovered. Later steps are
 	// ignored.
-	late := func(s guard.Step) bool { return s.At >= lasted+BackWithin.Seconds() }
+	late := func(s measure.Step) bool { return s.At >= lasted+BackWithin.Seconds() }
 	if i := slices.IndexFunc(steps, late); i >= 0 && !gone {
 		end, steps = i, steps[:i+1]
 	}

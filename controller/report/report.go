@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
@@ -133,10 +133,10 @@ type Target struct {
 	Residue   []string `json:"residue,omitempty"`
 	Message   string   `json:"message,omitempty"`
 	// Before, During and After are averages over time. During has only the steps that lie within the fault.
-	Before   guard.Figures `json:"before,omitempty"`
-	During   guard.Figures `json:"during,omitempty"`
-	After    guard.Figures `json:"after,omitempty"`
-	Recovery Recovery      `json:"recovery"`
+	Before   measure.Figures `json:"before,omitempty"`
+	During   measure.Figures `json:"during,omitempty"`
+	After    measure.Figures `json:"after,omitempty"`
+	Recovery Recovery        `json:"recovery"`
 	// Server and Clients are the impacts on the instance and on its own clients. Older reports lack them.
 	Server        Impact `json:"server,omitempty"`
 	Clients       Impact `json:"clients,omitempty"`
@@ -147,12 +147,12 @@ type Target struct {
 	// ClientsGone is the evidence that the instance's clients came back neither to it nor to another member.
 	ClientsGone string `json:"clientsGone,omitempty"`
 	// NotBack is evidence, other than the metrics, that the instance had not recovered.
-	NotBack  string       `json:"notBack,omitempty"`
-	Findings []Finding    `json:"findings,omitempty"`
-	Steps    []guard.Step `json:"steps,omitempty"`
+	NotBack  string         `json:"notBack,omitempty"`
+	Findings []Finding      `json:"findings,omitempty"`
+	Steps    []measure.Step `json:"steps,omitempty"`
 
 	// around has the averages of the steps that overlap a fault which is too short to contain one.
-	around guard.Figures
+	around measure.Figures
 	// usualRate is the statement rate of the baseline.
 	usualRate float64
 }
@@ -170,7 +170,7 @@ type Finding struct {
 type Memory struct {
 	// Begin is the start of the history.
 	Begin time.Time
-	Steps []guard.Measured
+	Steps []measure.Measured
 	// Roles is sorted by time. It is empty without results from an active probe.
 	Roles []Turn
 	// Probed is set if the instance has an active probe. ProbeFailure is the probe's error, if it is
@@ -246,7 +246,7 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	for _, o := range others {
 		steps := r.steps(o.Memory)
 		r.impacts = append(r.impacts, r.observe(o.Pod, steps).ofBystander())
-		r.addMember(r.newMember(o, slices.DeleteFunc(steps, func(s guard.Step) bool { return s.End() <= r.From })))
+		r.addMember(r.newMember(o, slices.DeleteFunc(steps, func(s measure.Step) bool { return s.End() <= r.From })))
 	}
 	r.findDepartures()
 	r.estimateRecovery()
@@ -293,21 +293,21 @@ func (r *Report) evaluateTarget(t *Target, m Memory) {
 	t.measure(r, &m)
 	t.usualRate = t.baselineRate(r)
 	r.judgeClients(t, &m)
-	t.Steps = slices.DeleteFunc(t.Steps, func(s guard.Step) bool { return s.End() <= r.From })
+	t.Steps = slices.DeleteFunc(t.Steps, func(s measure.Step) bool { return s.End() <= r.From })
 	t.judge(r, &m)
 	t.addDiagnosed(r, m.Findings)
 	t.around = nil
 }
 
 // steps returns the steps of a history, with times relative to the start of the fault.
-func (r *Report) steps(m Memory) []guard.Step {
-	var out []guard.Step
+func (r *Report) steps(m Memory) []measure.Step {
+	var out []measure.Step
 	for _, s := range m.Steps {
 		s.At = round(s.Start.Sub(r.Began).Seconds())
-		maps.DeleteFunc(s.Figures, func(_ guard.Figure, v float64) bool { return !(v >= 0 && v < maxValue) })
+		maps.DeleteFunc(s.Figures, func(_ measure.Figure, v float64) bool { return !(v >= 0 && v < maxValue) })
 		out = append(out, s.Step)
 	}
-	slices.SortStableFunc(out, func(a, b guard.Step) int { return int(a.At - b.At) })
+	slices.SortStableFunc(out, func(a, b measure.Step) int { return int(a.At - b.At) })
 
 	out = withAbsence(out)
 	if m.moved {

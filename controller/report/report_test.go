@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -63,16 +63,16 @@ func slowed(more int) Memory {
 	m := Memory{Begin: noon.Add(-time.Hour)}
 	for i := -12; i < 12; i++ {
 		wave := float64((i*i+40)%7) / 100
-		s := guard.Step{Seconds: 10, Figures: guard.Figures{
-			guard.Rate: 800 * (1 + wave), guard.P50: 0.0012, guard.P99: 0.0091 * (1 + wave), guard.Errors: 0, guard.Lag: 0.2, guard.CPU: 0.8 + wave, guard.MemoryInUse: 3.1e9 * (1 + wave/5), guard.Connections: 40,
-			guard.Waiting + "client": 0.01, guard.Waiting + "io": 0.1,
+		s := measure.Step{Seconds: 10, Figures: measure.Figures{
+			measure.Rate: 800 * (1 + wave), measure.P50: 0.0012, measure.P99: 0.0091 * (1 + wave), measure.Errors: 0, measure.Lag: 0.2, measure.CPU: 0.8 + wave, measure.MemoryInUse: 3.1e9 * (1 + wave/5), measure.Connections: 40,
+			measure.Waiting + "client": 0.01, measure.Waiting + "io": 0.1,
 		}}
 		if i >= 0 && i < 6+more {
 			f := s.Figures
-			f[guard.Rate], f[guard.P50], f[guard.P99], f[guard.Errors], f[guard.Lag], f[guard.CPU], f[guard.Waiting+"client"] = 210*(1+wave), 0.051, 0.118*(1+wave), 2.5+wave*10, 3.5+float64(i)/2, 0.3, 1.7
+			f[measure.Rate], f[measure.P50], f[measure.P99], f[measure.Errors], f[measure.Lag], f[measure.CPU], f[measure.Waiting+"client"] = 210*(1+wave), 0.051, 0.118*(1+wave), 2.5+wave*10, 3.5+float64(i)/2, 0.3, 1.7
 			s.Codes = map[string]uint64{"57014": 25}
 		}
-		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(i)*10*time.Second + 3*time.Second), Step: s})
+		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(i)*10*time.Second + 3*time.Second), Step: s})
 	}
 	return m
 }
@@ -171,7 +171,7 @@ func TestOversizedTargetLosesItsCharts(t *testing.T) {
 		for range 30 {
 			codes[fmt.Sprintf("%x", noise.Uint64())] = noise.Uint64()
 		}
-		m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: guard.Step{Seconds: 1, Codes: codes}})
+		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: measure.Step{Seconds: 1, Codes: codes}})
 	}
 	_, data, err := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m }).Pack(Pages.Experiment)
 	require.NoError(t, err)

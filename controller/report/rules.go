@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/api/verdict"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -62,7 +62,7 @@ func notRecovered(t *Target, _ *Report) *Finding {
 	if t.Recovery.State != NotYet {
 		return nil
 	}
-	evidence := t.Changed(guard.Rate, guard.P99, guard.Errors, guard.Lag)
+	evidence := t.Changed(measure.Rate, measure.P99, measure.Errors, measure.Lag)
 	if t.gone() {
 		evidence = append(evidence, "the agent found no server process in the last "+units.Seconds(t.Steps[len(t.Steps)-1].Seconds))
 	}
@@ -87,7 +87,7 @@ func killed(t *Target, r *Report) *Finding {
 	}
 
 	next := "raise the memory limit or reduce the server's buffers. Check whether a buildup of connections used the memory"
-	if parseFault(r.Plan.Fault).causesWait(guard.Waiting + "memory") {
+	if parseFault(r.Plan.Fault).causesWait(measure.Waiting + "memory") {
 		next = ownFaultAdvice
 	}
 	return &Finding{critical, "The kernel killed processes because memory ran out", []string{fmt.Sprintf("OOM kills: %d", n)}, next}
@@ -124,7 +124,7 @@ func statementsStalled(t *Target, r *Report) *Finding {
 	if before < 1 || still == 0 {
 		return nil
 	}
-	return &Finding{warning, "Clients waited or switched to another instance", append(t.Changed(guard.Rate, guard.Connections), "almost no statements were answered for at least "+units.Seconds(still)),
+	return &Finding{warning, "Clients waited or switched to another instance", append(t.Changed(measure.Rate, measure.Connections), "almost no statements were answered for at least "+units.Seconds(still)),
 		"set connect and statement timeouts in the clients, so that they fail over to another instance. These timeouts determine how long users wait"}
 }
 
@@ -133,7 +133,7 @@ func failing(t *Target, _ *Report) *Finding {
 	if during, _ := t.underFault().LeastErrors(); during <= 1.5*before+0.1 {
 		return nil
 	}
-	evidence := t.Changed(guard.Errors)
+	evidence := t.Changed(measure.Errors)
 	if codes := t.codes(); codes != "" {
 		evidence = append(evidence, "error codes since the fault started: "+codes)
 	}
@@ -143,10 +143,10 @@ func failing(t *Target, _ *Report) *Finding {
 // slower detects a latency increase, and names the dominant kind of wait if there is one.
 func slower(t *Target, r *Report) *Finding {
 	during := t.underFault()
-	if before := t.Before[guard.P99]; before <= 0 || during[guard.P99] < 1.5*before+0.001 {
+	if before := t.Before[measure.P99]; before <= 0 || during[measure.P99] < 1.5*before+0.001 {
 		return nil
 	}
-	f := &Finding{warning, "Statement latency increased", t.Changed(guard.P50, guard.P99), "check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase"}
+	f := &Finding{warning, "Statement latency increased", t.Changed(measure.P50, measure.P99), "check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase"}
 	injected := parseFault(r.Plan.Fault)
 	if injected.suspends() {
 		f.Title += ": the fault suspended the server"
@@ -156,10 +156,10 @@ func slower(t *Target, r *Report) *Finding {
 	if t.explainByLoad(f, injected) {
 		return f
 	}
-	var most guard.Figure
+	var most measure.Figure
 	grew := 0.0
 	for _, w := range slices.Sorted(maps.Keys(during)) {
-		if by := during[w] - t.Before[w]; strings.HasPrefix(string(w), string(guard.Waiting)) && by > max(grew, 0.05) {
+		if by := during[w] - t.Before[w]; strings.HasPrefix(string(w), string(measure.Waiting)) && by > max(grew, 0.05) {
 			most, grew = w, by
 		}
 	}
@@ -176,31 +176,31 @@ func slower(t *Target, r *Report) *Finding {
 }
 
 // waits contains the description and the advice for each kind of wait.
-var waits = map[guard.Figure][2]string{
-	guard.Waiting + "throttled": {"throttled by the CPU limit", "raise the CPU limit, or test whether fewer active connections complete the same work faster"},
-	guard.Waiting + "run-queue": {"waiting for a CPU", "give the instance dedicated CPU cores, or reduce the number of active connections"},
-	guard.Waiting + "io":        {"waiting for disk I/O", "check whether more reads can be served from memory, and whether clients need synchronous commits"},
-	guard.Waiting + "memory":    {"waiting for memory", "raise the memory limit or reduce the server's buffers"},
-	guard.Waiting + "fsync":     {"waiting for fsync", "commit in larger batches, or move the transaction log to a dedicated disk"},
-	guard.Waiting + "client":    {"waiting for clients to read results", "check the network to the clients, and how the clients handle large results"},
+var waits = map[measure.Figure][2]string{
+	measure.Waiting + "throttled": {"throttled by the CPU limit", "raise the CPU limit, or test whether fewer active connections complete the same work faster"},
+	measure.Waiting + "run-queue": {"waiting for a CPU", "give the instance dedicated CPU cores, or reduce the number of active connections"},
+	measure.Waiting + "io":        {"waiting for disk I/O", "check whether more reads can be served from memory, and whether clients need synchronous commits"},
+	measure.Waiting + "memory":    {"waiting for memory", "raise the memory limit or reduce the server's buffers"},
+	measure.Waiting + "fsync":     {"waiting for fsync", "commit in larger batches, or move the transaction log to a dedicated disk"},
+	measure.Waiting + "client":    {"waiting for clients to read results", "check the network to the clients, and how the clients handle large results"},
 }
 
 func lagIncreased(t *Target, _ *Report) *Finding {
-	_, worst, _ := Extremes(t.since(0), guard.Lag)
-	_, usual, _ := Extremes(slices.DeleteFunc(slices.Clone(t.Steps), func(s guard.Step) bool { return s.End() > 0 }), guard.Lag)
-	if max(t.underFault()[guard.Lag], t.After[guard.Lag]) <= t.Before[guard.Lag]+1 && worst <= usual+stallSeconds {
+	_, worst, _ := Extremes(t.since(0), measure.Lag)
+	_, usual, _ := Extremes(slices.DeleteFunc(slices.Clone(t.Steps), func(s measure.Step) bool { return s.End() > 0 }), measure.Lag)
+	if max(t.underFault()[measure.Lag], t.After[measure.Lag]) <= t.Before[measure.Lag]+1 && worst <= usual+stallSeconds {
 		return nil
 	}
-	return &Finding{warning, "Replication lag increased", append(t.Changed(guard.Lag), "the highest lag was "+units.Seconds(worst)),
+	return &Finding{warning, "Replication lag increased", append(t.Changed(measure.Lag), "the highest lag was "+units.Seconds(worst)),
 		"check that clients do not read from stale replicas, and that the data loss of a failover at this lag is acceptable"}
 }
 
 func connectionsIncreased(t *Target, _ *Report) *Finding {
-	before, most := t.Before[guard.Connections], max(t.underFault()[guard.Connections], t.After[guard.Connections])
+	before, most := t.Before[measure.Connections], max(t.underFault()[measure.Connections], t.After[measure.Connections])
 	if before < 1 || most < 2*before || most < before+10 {
 		return nil
 	}
-	return &Finding{notice, "Clients opened more connections", t.Changed(guard.Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
+	return &Finding{notice, "Clients opened more connections", t.Changed(measure.Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
 }
 
 func slowRecovery(t *Target, r *Report) *Finding {
@@ -217,7 +217,7 @@ func (t *Target) lastToRecover(r *Report) string {
 	const byRole = "the role that it reported"
 
 	end := r.Lasted + t.Recovery.Seconds
-	i := slices.IndexFunc(t.Steps, func(s guard.Step) bool { return math.Abs(s.End()-end) < edgeSeconds })
+	i := slices.IndexFunc(t.Steps, func(s measure.Step) bool { return math.Abs(s.End()-end) < edgeSeconds })
 	if i < 0 {
 		return byRole
 	}
@@ -256,10 +256,10 @@ func clientsHarmed(t *Target, _ *Report) *Finding {
 }
 
 func clientsUnaffected(t *Target, _ *Report) *Finding {
-	if t.Hits == 0 || t.underFault()[guard.Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected || t.ErrorsUnknown != "" {
+	if t.Hits == 0 || t.underFault()[measure.Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected || t.ErrorsUnknown != "" {
 		return nil
 	}
-	return &Finding{notice, "Clients of this instance were not affected", t.Changed(guard.Rate, guard.P99, guard.Errors, guard.RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
+	return &Finding{notice, "Clients of this instance were not affected", t.Changed(measure.Rate, measure.P99, measure.Errors, measure.RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
 }
 
 // rateDecreased detects a lower statement rate after the fault. This is only a notice, because clients determine
@@ -269,19 +269,19 @@ func rateDecreased(t *Target, r *Report) *Finding {
 	if !known || share >= 0.5 || t.Recovery.State == NotYet || t.Recovery.State == Unknown {
 		return nil
 	}
-	return &Finding{notice, "The statement rate after the fault was " + units.Number(100*share) + " % of the baseline", t.Changed(guard.Rate, guard.Connections),
+	return &Finding{notice, "The statement rate after the fault was " + units.Number(100*share) + " % of the baseline", t.Changed(measure.Rate, measure.Connections),
 		"unless the workload decreased, check whether the clients reconnected, and to which instance"}
 }
 
 // share returns the statement rate after the fault as a fraction of the baseline.
 func (t *Target) share(r *Report) (share float64, known bool) {
-	before, after := t.baselineRate(r), t.After[guard.Rate]
-	_, known = t.After[guard.Rate]
+	before, after := t.baselineRate(r), t.After[measure.Rate]
+	_, known = t.After[measure.Rate]
 	return after / max(before, 1), known && before >= 1
 }
 
 // Changed formats the value of each metric before, during and after the fault.
-func (t *Target) Changed(figures ...guard.Figure) []string {
+func (t *Target) Changed(figures ...measure.Figure) []string {
 	var out []string
 	for _, f := range figures {
 		if _, known := t.During.Least(f); known {
@@ -295,8 +295,8 @@ func (t *Target) Changed(figures ...guard.Figure) []string {
 }
 
 // since returns the steps that end after at, which is in seconds since the start of the fault.
-func (t *Target) since(at float64) []guard.Step {
-	return slices.DeleteFunc(slices.Clone(t.Steps), func(s guard.Step) bool { return s.End() <= at })
+func (t *Target) since(at float64) []measure.Step {
+	return slices.DeleteFunc(slices.Clone(t.Steps), func(s measure.Step) bool { return s.End() <= at })
 }
 
 // codes lists the most frequent error codes since the fault started.

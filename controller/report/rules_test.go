@@ -8,13 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
 // of is the report on one target that behaved as change says from noon on, for the
 // 60 s of the fault and so many steps more.
-func of(more int, change func(*guard.Step), edit ...func(*v1alpha1.ChaosExperiment)) *Report {
+func of(more int, change func(*measure.Step), edit ...func(*v1alpha1.ChaosExperiment)) *Report {
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
 	for _, f := range edit {
@@ -23,11 +23,11 @@ func of(more int, change func(*guard.Step), edit ...func(*v1alpha1.ChaosExperime
 	return New(e, noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory {
 		m := Memory{Begin: noon.Add(-time.Hour)}
 		for i := -12; i < 12; i++ {
-			s := guard.Step{Seconds: 10, Figures: guard.Figures{guard.Rate: 100, guard.P50: 0.001, guard.P99: 0.01, guard.Errors: 0, guard.Lag: 0, guard.Connections: 20, guard.Waiting + "io": 0.1, guard.RoundTrip: 0.001}}
+			s := measure.Step{Seconds: 10, Figures: measure.Figures{measure.Rate: 100, measure.P50: 0.001, measure.P99: 0.01, measure.Errors: 0, measure.Lag: 0, measure.Connections: 20, measure.Waiting + "io": 0.1, measure.RoundTrip: 0.001}}
 			if i >= 0 && i < 6+more {
 				change(&s)
 			}
-			m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(i) * 10 * time.Second), Step: s})
+			m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(i) * 10 * time.Second), Step: s})
 		}
 		return m
 	})
@@ -44,26 +44,26 @@ func titles(r *Report) string {
 func TestRules(t *testing.T) {
 	tests := map[string]struct {
 		more    int
-		change  func(*guard.Step)
+		change  func(*measure.Step)
 		edit    func(*v1alpha1.ChaosExperiment)
 		outcome string
 		says    string
 	}{
-		"nothing felt":      {0, func(*guard.Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
-		"no statement":      {0, func(s *guard.Step) { s.Figures[guard.Rate] = 0; delete(s.Figures, guard.P99) }, nil, "recovered", "Clients waited or switched to another instance"},
-		"errors":            {0, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, nil, "recovered", "Statements failed"},
-		"slow for the disk": {0, func(s *guard.Step) { s.Figures[guard.P99], s.Figures[guard.Waiting+"io"] = 0.5, 0.9 }, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
-		"slow for nothing":  {0, func(s *guard.Step) { s.Figures[guard.P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
-		"lag":               {0, func(s *guard.Step) { s.Figures[guard.Lag] = 9 }, nil, "recovered", "Replication lag increased"},
-		"connections":       {0, func(s *guard.Step) { s.Figures[guard.Connections] = 90 }, nil, "undisturbed", "Clients opened more connections; Clients of this instance were not affected"},
-		"restart":           {0, func(s *guard.Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
-		"killed for memory": {0, func(s *guard.Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out"},
-		"slowly back":       {3, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow"},
-		"not back":          {6, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, nil, "notRecovered", "The instance had not recovered when the report was created; Statements failed"},
-		"no hits":           {0, func(*guard.Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown", "The fault had no hits"},
-		"no hits, not back": {6, func(s *guard.Step) { s.Figures[guard.Errors] = 5 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
+		"nothing felt":      {0, func(*measure.Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
+		"no statement":      {0, func(s *measure.Step) { s.Figures[measure.Rate] = 0; delete(s.Figures, measure.P99) }, nil, "recovered", "Clients waited or switched to another instance"},
+		"errors":            {0, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "recovered", "Statements failed"},
+		"slow for the disk": {0, func(s *measure.Step) { s.Figures[measure.P99], s.Figures[measure.Waiting+"io"] = 0.5, 0.9 }, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
+		"slow for nothing":  {0, func(s *measure.Step) { s.Figures[measure.P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
+		"lag":               {0, func(s *measure.Step) { s.Figures[measure.Lag] = 9 }, nil, "recovered", "Replication lag increased"},
+		"connections":       {0, func(s *measure.Step) { s.Figures[measure.Connections] = 90 }, nil, "undisturbed", "Clients opened more connections; Clients of this instance were not affected"},
+		"restart":           {0, func(s *measure.Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
+		"killed for memory": {0, func(s *measure.Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out"},
+		"slowly back":       {3, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow"},
+		"not back":          {6, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "notRecovered", "The instance had not recovered when the report was created; Statements failed"},
+		"no hits":           {0, func(*measure.Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown", "The fault had no hits"},
+		"no hits, not back": {6, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
 			"The instance had not recovered when the report was created; Statements failed; The fault had no hits"},
-		"left behind": {0, func(*guard.Step) {}, func(e *v1alpha1.ChaosExperiment) {
+		"left behind": {0, func(*measure.Step) {}, func(e *v1alpha1.ChaosExperiment) {
 			e.Status.Phase, e.Status.Targets[0].Residue = v1alpha1.ExperimentFailed, []string{"cpu.max is 1 and was 2"}
 		}, "failed", "The fault was not fully rolled back; Clients of this instance were not affected"},
 	}
@@ -100,7 +100,7 @@ func TestFaultWithoutHitsIsInconclusive(t *testing.T) {
 }
 
 func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
-	r := of(0, func(s *guard.Step) { s.Figures[guard.Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
+	r := of(0, func(s *measure.Step) { s.Figures[measure.Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
 	require.Equal(t, "recovered", r.Verdict.Outcome)
 	require.Contains(t, r.Verdict.Text, "The fault ended when the container of orders-1 exited, so later measurements were taken without the fault.")
 	require.Contains(t, titles(r), "The server restarted")
@@ -109,7 +109,7 @@ func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
 }
 
 func TestRecoveryIsTheEndOfTheLastStepThatWasNotNormal(t *testing.T) {
-	slow := func(s *guard.Step) { s.Figures[guard.P99] = 1 }
+	slow := func(s *measure.Step) { s.Figures[measure.P99] = 1 }
 	require.Equal(t, Recovery{Recovered, 0}, of(0, slow).Targets[0].Recovery)
 	require.Equal(t, Recovery{Recovered, 30}, of(3, slow).Targets[0].Recovery)
 	require.Equal(t, Recovery{NotYet, 60}, of(6, slow).Targets[0].Recovery)
@@ -126,7 +126,7 @@ func TestAnInstanceThatWasAwayWasNotUndisturbed(t *testing.T) {
 		m := Memory{Begin: all.Begin, Steps: append(all.Steps[:12:12], after...)}
 		for _, s := range m.Steps {
 			if !measured {
-				delete(s.Figures, guard.Rate)
+				delete(s.Figures, measure.Rate)
 			}
 		}
 		r := New(experiment(), noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
@@ -135,7 +135,7 @@ func TestAnInstanceThatWasAwayWasNotUndisturbed(t *testing.T) {
 		require.Contains(t, titles(r), "The server restarted")
 		if measured {
 			require.Contains(t, titles(r), "Clients waited or switched to another instance")
-			require.Less(t, r.Targets[0].During[guard.Rate], r.Targets[0].Before[guard.Rate]/5)
+			require.Less(t, r.Targets[0].During[measure.Rate], r.Targets[0].Before[measure.Rate]/5)
 		}
 		require.Len(t, r.Targets[0].Steps, 19)
 	}
@@ -150,9 +150,9 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 		m := went(100, 0, 60, 0, roles...)
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
-			f[guard.P99], f[guard.Errors] = 0.01, 0
+			f[measure.P99], f[measure.Errors] = 0.01, 0
 			if !m.Steps[i].Start.Before(noon.Add(time.Minute)) {
-				f[guard.Rate], f[guard.P99] = 5, 2
+				f[measure.Rate], f[measure.P99] = 5, 2
 			}
 		}
 		return m
@@ -160,9 +160,9 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 	quiet := frozen()
 	failing := frozen(-900, Primary, 8, Silent, 66, Replica)
 	for i := range quiet.Steps {
-		quiet.Steps[i].Figures[guard.P99] = 0.01
+		quiet.Steps[i].Figures[measure.P99] = 0.01
 		if i >= 12 {
-			failing.Steps[i].Figures[guard.Errors] = 50
+			failing.Steps[i].Figures[measure.Errors] = 50
 		}
 	}
 	heir := Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders"}
@@ -194,28 +194,28 @@ func TestRecoveryToleratesLessLoadButNotItsLoss(t *testing.T) {
 	for name, c := range map[string]struct {
 		roles []any
 		// change is what each of the six steps after the fault was like.
-		change  func(step int, f guard.Figures)
+		change  func(step int, f measure.Figures)
 		outcome string
 		says    string
 	}{
-		"they ask for less":               {nil, func(_ int, f guard.Figures) { f[guard.Rate] = 40 }, "recovered", "The statement rate after the fault was 40 % of the baseline"},
-		"health checks are left":          {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.P99] = 0.2, 0.05 }, "notRecovered", "0.2 %"},
-		"all went away":                   {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.Connections] = 0, 0 }, "notRecovered", "was 0 % of the baseline"},
-		"they wait for each answer":       {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.P99] = 1, 10 }, "notRecovered", "had not recovered"},
-		"none gets an answer":             {nil, func(_ int, f guard.Figures) { f[guard.Rate] = 0; delete(f, guard.P99) }, "notRecovered", "had not recovered"},
-		"none asks, and a probe answers":  {replica, func(_ int, f guard.Figures) { f[guard.Rate] = 0; delete(f, guard.P99) }, "notRecovered", "was 0 % of the baseline"},
-		"no probe is answered":            {[]any{-900, Replica, 8, Silent}, func(int, guard.Figures) {}, "notRecovered", "had not recovered"},
-		"a probe was not answered once":   {[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, guard.Figures) {}, "recovered", ""},
-		"they ask for more, and as often": {nil, func(_ int, f guard.Figures) { f[guard.Rate], f[guard.Errors] = 400, 4 }, "recovered", ""},
-		"more of it fails":                {nil, func(_ int, f guard.Figures) { f[guard.Errors] = 4 }, "notRecovered", "had not recovered"},
-		"ten slow seconds in the end": {nil, func(step int, f guard.Figures) {
+		"they ask for less":               {nil, func(_ int, f measure.Figures) { f[measure.Rate] = 40 }, "recovered", "The statement rate after the fault was 40 % of the baseline"},
+		"health checks are left":          {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.P99] = 0.2, 0.05 }, "notRecovered", "0.2 %"},
+		"all went away":                   {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.Connections] = 0, 0 }, "notRecovered", "was 0 % of the baseline"},
+		"they wait for each answer":       {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.P99] = 1, 10 }, "notRecovered", "had not recovered"},
+		"none gets an answer":             {nil, func(_ int, f measure.Figures) { f[measure.Rate] = 0; delete(f, measure.P99) }, "notRecovered", "had not recovered"},
+		"none asks, and a probe answers":  {replica, func(_ int, f measure.Figures) { f[measure.Rate] = 0; delete(f, measure.P99) }, "notRecovered", "was 0 % of the baseline"},
+		"no probe is answered":            {[]any{-900, Replica, 8, Silent}, func(int, measure.Figures) {}, "notRecovered", "had not recovered"},
+		"a probe was not answered once":   {[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, measure.Figures) {}, "recovered", ""},
+		"they ask for more, and as often": {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.Errors] = 400, 4 }, "recovered", ""},
+		"more of it fails":                {nil, func(_ int, f measure.Figures) { f[measure.Errors] = 4 }, "notRecovered", "had not recovered"},
+		"ten slow seconds in the end": {nil, func(step int, f measure.Figures) {
 			if step == 5 {
-				f[guard.P99] = 1
+				f[measure.P99] = 1
 			}
 		}, "recovered", ""},
-		"twenty slow seconds in the end": {nil, func(step int, f guard.Figures) {
+		"twenty slow seconds in the end": {nil, func(step int, f measure.Figures) {
 			if step >= 4 {
-				f[guard.P99] = 1
+				f[measure.P99] = 1
 			}
 		}, "notRecovered", "had not recovered"},
 	} {
@@ -223,7 +223,7 @@ func TestRecoveryToleratesLessLoadButNotItsLoss(t *testing.T) {
 			m := went(100, 0, 60, 0, c.roles...)
 			for i := range m.Steps {
 				f := m.Steps[i].Figures
-				f[guard.P99], f[guard.Errors], f[guard.Connections] = 0.01, 1, 20
+				f[measure.P99], f[measure.Errors], f[measure.Connections] = 0.01, 1, 20
 				if i >= 18 {
 					c.change(i-18, f)
 				}
@@ -244,11 +244,11 @@ func TestAnInstanceHasAWholeMinuteToBeBack(t *testing.T) {
 				m := Memory{Begin: noon.Add(-time.Hour)}
 				// What is complete when the report is made, a minute of fault and some after noon.
 				for at := offset - 120; at+long <= 60+Watched.Seconds(); at += long {
-					f := guard.Figures{guard.Rate: 100, guard.P99: 0.01, guard.Errors: 0}
+					f := measure.Figures{measure.Rate: 100, measure.P99: 0.01, measure.Errors: 0}
 					if at+long > 0 && at < 60+back {
-						f[guard.Errors] = 50
+						f[measure.Errors] = 50
 					}
-					m.Steps = append(m.Steps, guard.Measured{Start: noon.Add(time.Duration(at * float64(time.Second))), Step: guard.Step{Seconds: long, Figures: f}})
+					m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at * float64(time.Second))), Step: measure.Step{Seconds: long, Figures: f}})
 				}
 				r := New(e, noon.Add(time.Minute+Watched), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 				require.Equal(t, outcome, r.Verdict.Outcome, "back after %v s, steps of %v s that begin at %v", back, long, offset)
@@ -265,9 +265,9 @@ func TestPromotedReplicaIsNotComparedWithItsBaseline(t *testing.T) {
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
 
-			f[guard.P99] = 0.01
-			if f[guard.Rate] == 100 {
-				f[guard.P99] = 0.05 // it has writes now
+			f[measure.P99] = 0.01
+			if f[measure.Rate] == 100 {
+				f[measure.P99] = 0.05 // it has writes now
 			}
 		}
 		r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
@@ -295,7 +295,7 @@ func TestAnInstanceThatNeverCameBackDidNotRecover(t *testing.T) {
 	gone := slowed(0)
 	gone.Steps = gone.Steps[:12:12]
 	for i := range gone.Steps {
-		gone.Steps[i].Figures = guard.Figures{guard.CPU: 1} // that it is gone is seen without statements
+		gone.Steps[i].Figures = measure.Figures{measure.CPU: 1} // that it is gone is seen without statements
 	}
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
@@ -377,9 +377,9 @@ func TestWindow(t *testing.T) {
 }
 
 func TestTableSetsRunsSideBySide(t *testing.T) {
-	slow := of(3, func(s *guard.Step) { s.Figures[guard.P99], s.Figures[guard.Rate] = 0.1, 25 })
+	slow := of(3, func(s *measure.Step) { s.Figures[measure.P99], s.Figures[measure.Rate] = 0.1, 25 })
 	var text []string
-	for _, line := range Table(slow, of(0, func(*guard.Step) {})) {
+	for _, line := range Table(slow, of(0, func(*measure.Step) {})) {
 		text = append(text, strings.Join(line, " | "))
 	}
 	require.Contains(t, text, "p99 latency | 10 ms → 100 ms (×10) | 10 ms → 10 ms (×1)")

@@ -3,44 +3,44 @@ package report
 import (
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 )
 
 // FigureTitle returns the display name of a metric.
-func FigureTitle(f guard.Figure) string {
+func FigureTitle(f measure.Figure) string {
 	switch f {
-	case guard.Rate:
+	case measure.Rate:
 		return "statements per second"
-	case guard.P50:
+	case measure.P50:
 		return "median latency"
-	case guard.P99:
+	case measure.P99:
 		return "p99 latency"
-	case guard.Errors:
+	case measure.Errors:
 		return "errors per second"
-	case guard.Lag:
+	case measure.Lag:
 		return "replication lag"
-	case guard.CPU:
+	case measure.CPU:
 		return "CPU usage (cores)"
-	case guard.MemoryInUse:
+	case measure.MemoryInUse:
 		return "memory usage"
-	case guard.Connections:
+	case measure.Connections:
 		return "connections"
-	case guard.RoundTrip:
+	case measure.RoundTrip:
 		return "client round-trip time"
-	case guard.Retransmissions:
+	case measure.Retransmissions:
 		return "retransmissions per second"
-	case guard.Resets:
+	case measure.Resets:
 		return "resets per second"
-	case guard.FailedConnects:
+	case measure.FailedConnects:
 		return "failed connects per second"
-	case guard.DiskReads:
+	case measure.DiskReads:
 		return "disk reads of statements per second"
-	case guard.Abandoned:
+	case measure.Abandoned:
 		return "abandoned statements per second"
 	}
-	if class, ok := strings.CutPrefix(string(f), string(guard.Load)); ok {
+	if class, ok := strings.CutPrefix(string(f), string(measure.Load)); ok {
 		return "active statements: " + state.WaitClass(class).Label()
 	}
 	return string(f)

@@ -3,12 +3,12 @@ package report
 import (
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 // errorsUnknown returns the reason of the first step since the fault started that has no error rate.
-func errorsUnknown(steps []guard.Step) string {
-	i := slices.IndexFunc(steps, func(s guard.Step) bool { return s.End() > 0 && s.ErrorsUnknown != "" })
+func errorsUnknown(steps []measure.Step) string {
+	i := slices.IndexFunc(steps, func(s measure.Step) bool { return s.End() > 0 && s.ErrorsUnknown != "" })
 	if i < 0 {
 		return ""
 	}
@@ -17,8 +17,8 @@ func errorsUnknown(steps []guard.Step) string {
 
 // averageErrors replaces the mean error rate with a lower bound if some steps have no error rate.
 // Otherwise, the mean of the remaining steps would appear to cover the whole period.
-func averageErrors(mean guard.Figures, steps []guard.Step) {
-	if _, hidden := mean[guard.ErrorsSeen]; !hidden {
+func averageErrors(mean measure.Figures, steps []measure.Step) {
+	if _, hidden := mean[measure.ErrorsSeen]; !hidden {
 		return
 	}
 	var sum, length float64
@@ -27,8 +27,8 @@ func averageErrors(mean guard.Figures, steps []guard.Step) {
 			sum, length = sum+rate*s.Seconds, length+s.Seconds
 		}
 	}
-	delete(mean, guard.Errors)
-	mean[guard.ErrorsSeen] = significant(sum / length)
+	delete(mean, measure.Errors)
+	mean[measure.ErrorsSeen] = significant(sum / length)
 }
 
 // unreadErrors warns that traffic which the agent could not read may have contained errors.

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -26,7 +26,7 @@ func encryptedMemory(errors uint64) Memory {
 		}
 		h.Steps = append(h.Steps, s)
 	}
-	return Memory{Begin: noon.Add(-time.Hour), Steps: guard.Steps(h)}
+	return Memory{Begin: noon.Add(-time.Hour), Steps: measure.Steps(h)}
 }
 
 func reportOfMemory(m Memory) *Report {
@@ -36,8 +36,8 @@ func reportOfMemory(m Memory) *Report {
 func TestErrorsOfUnreadTrafficAreUnknown(t *testing.T) {
 	r := reportOfMemory(encryptedMemory(0))
 	target := r.Targets[0]
-	require.NotContains(t, target.During, guard.Errors)
-	require.Equal(t, "unknown", guard.Errors.Text(target.During))
+	require.NotContains(t, target.During, measure.Errors)
+	require.Equal(t, "unknown", measure.Errors.Text(target.During))
 	require.Contains(t, target.ErrorsUnknown, "80% of requests (TLS); set statements.tlsText")
 	require.Equal(t, "unknown", r.Verdict.Outcome)
 	var titles []string
@@ -48,7 +48,7 @@ func TestErrorsOfUnreadTrafficAreUnknown(t *testing.T) {
 	require.NotContains(t, titles, "Clients were not affected")
 
 	r = reportOfMemory(encryptedMemory(50))
-	require.Equal(t, "unknown (at least 5)", guard.Errors.Text(r.Targets[0].During))
+	require.Equal(t, "unknown (at least 5)", measure.Errors.Text(r.Targets[0].During))
 	require.Equal(t, "Statements failed", r.Targets[0].Findings[0].Title)
 	require.Equal(t, "recovered", r.Verdict.Outcome)
 	require.Contains(t, r.Verdict.Text, "could not read all replies")

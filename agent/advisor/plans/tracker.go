@@ -31,7 +31,7 @@ const (
 	maxRounds, roundTime = 4, 5 * time.Second
 )
 
-// Steps has the recent history of instances, as trend.Book does.
+// Steps has the recent history of instances, as trendbook.Book does.
 type Steps interface {
 	Last(id string) (trend.Summary, bool)
 	Since(id string, t time.Time) []trend.Summary

@@ -91,9 +91,9 @@ func TestOldNetworkRecordUsesTheFirstSlot(t *testing.T) {
 	op, err := Decode([]byte(`{"id":"x","bootId":"b","changes":[{"class":"net","net":{"link":7,"name":"v","delay":5}}]}`))
 	require.NoError(t, err)
 	require.Zero(t, op.Changes[0].Net.Place)
-	require.Equal(t, "interface 7", op.Changes[0].target())
+	require.Equal(t, "interface 7", op.Changes[0].Target())
 	op.Changes[0].Net.Place = 1
-	require.Equal(t, "rule 1 of interface 7", op.Changes[0].target())
+	require.Equal(t, "rule 1 of interface 7", op.Changes[0].Target())
 }
 
 func TestEgressOnlyRulesIgnoreIngress(t *testing.T) {

@@ -46,14 +46,14 @@ func Decode(data []byte) (*Operation, error) {
 	if err := json.Unmarshal(data, op); err != nil {
 		return nil, fmt.Errorf("decode operation: %w", err)
 	}
-	if err := op.check(); err != nil {
+	if err := op.Validate(); err != nil {
 		return nil, fmt.Errorf("decode operation %q: %w", op.ID, err)
 	}
 	return op, nil
 }
 
-// check validates the operation's structure.
-func (op *Operation) check() error {
+// Validate validates the operation's structure.
+func (op *Operation) Validate() error {
 	if op.ID == "" {
 		return errors.New("operation has no ID")
 	}
@@ -71,9 +71,9 @@ func (op *Operation) check() error {
 	return nil
 }
 
-// clone returns a deep copy of op and its encoding. It fails if encoding loses data, for example with
+// Clone returns a deep copy of op and its encoding. It fails if encoding loses data, for example with
 // invalid UTF-8, because such a record would restore an incorrect value.
-func (op *Operation) clone() (*Operation, []byte, error) {
+func (op *Operation) Clone() (*Operation, []byte, error) {
 	b, err := op.Encode()
 	if err != nil {
 		return nil, nil, err
@@ -88,11 +88,11 @@ func (op *Operation) clone() (*Operation, []byte, error) {
 	return c, b, nil
 }
 
-// survivesReboot reports whether a change of this class may still need reverting after a reboot. A
+// SurvivesReboot reports whether a change of this class may still need reverting after a reboot. A
 // reboot resets cgroups, processes, qdiscs, BPF maps and device-mapper tables, and restarts services.
 // However, a command may have changed files, and a wake alarm may still be set. Unknown classes are
 // assumed to survive.
-func (c Class) survivesReboot() bool {
+func (c Class) SurvivesReboot() bool {
 	switch c {
 	case File, Freeze, Stall, Net, IO, Clock, Signal, Process, Load, Table, Service:
 		return false

@@ -26,7 +26,7 @@ func (c *Change) FindPlace(others []Change) bool {
 		return true
 	}
 	for *place = first; *place < first+Places; *place++ {
-		if !slices.ContainsFunc(others, func(o Change) bool { return o.target() == c.target() }) {
+		if !slices.ContainsFunc(others, func(o Change) bool { return o.Target() == c.Target() }) {
 			return true
 		}
 	}

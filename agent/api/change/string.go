@@ -223,8 +223,8 @@ func (r *IORule) cgroup() string { return fmt.Sprintf("cgroup %d", r.CgroupID) }
 // percent formats parts per million as a percentage without rounding.
 func percent(ppm uint32) string { return units.Decimal(float64(ppm)/10_000, 4) + "%" }
 
-// target names the resource that the change modifies. Two open operations must not share a target.
-func (c Change) target() string {
+// Target names the resource that the change modifies. Two open operations must not share a target.
+func (c Change) Target() string {
 	switch c.Class {
 	case Stall:
 		return c.Stall.File.Path

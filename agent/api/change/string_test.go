@@ -113,9 +113,9 @@ func FuzzDecode(f *testing.F) {
 		}
 		for _, c := range op.Changes {
 			require.NotContains(t, c.String(), "\n")
-			require.NotEmpty(t, c.target())
+			require.NotEmpty(t, c.Target())
 		}
-		again, _, err := op.clone()
+		again, _, err := op.Clone()
 		require.NoError(t, err)
 		require.Equal(t, op.Changes, again.Changes)
 	})

@@ -9,29 +9,30 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
 func TestABackgroundBurstStopsNoResize(t *testing.T) {
-	const waiting, onCPU = Load + "run_queue", Load + "cpu"
+	const waiting, onCPU = measure.Load + "run_queue", measure.Load + "cpu"
 	for name, c := range map[string]struct {
-		figures Figures
+		figures measure.Figures
 		broken  bool
 	}{
-		"idle server":                 {Figures{Rate: 0, waiting: 0}, false},
-		"health checks":               {Figures{Rate: 1, waiting: 0.004, onCPU: 0.001}, false},
-		"replica that keeps up":       {Figures{Rate: 0, waiting: 0, Lag: 0.1}, false},
-		"delayed statements":          {Figures{Rate: 50, waiting: 0.3}, true},
-		"queued requests":             {Figures{Rate: 50, waiting: 0, Load + "queued": 0.3}, true},
-		"the burst is a statement":    {Figures{Rate: 0.1, waiting: 0.02, onCPU: 0.02}, true},
-		"a statement is running":      {Figures{Rate: 0, waiting: 0, OldestRunning: 3}, true},
-		"replica that falls behind":   {Figures{Rate: 0, waiting: 0, Lag: 4}, true},
-		"work without a pause":        {Figures{Rate: 0, waiting: 0, CPU: 0.2, Waiting + "throttled": 0.8}, true},
-		"statements without waits":    {Figures{Rate: 50, waiting: 0, Load + "unattributed": 0.005}, true},
-		"statements are not measured": {Figures{}, true},
+		"idle server":                 {measure.Figures{measure.Rate: 0, waiting: 0}, false},
+		"health checks":               {measure.Figures{measure.Rate: 1, waiting: 0.004, onCPU: 0.001}, false},
+		"replica that keeps up":       {measure.Figures{measure.Rate: 0, waiting: 0, measure.Lag: 0.1}, false},
+		"delayed statements":          {measure.Figures{measure.Rate: 50, waiting: 0.3}, true},
+		"queued requests":             {measure.Figures{measure.Rate: 50, waiting: 0, measure.Load + "queued": 0.3}, true},
+		"the burst is a statement":    {measure.Figures{measure.Rate: 0.1, waiting: 0.02, onCPU: 0.02}, true},
+		"a statement is running":      {measure.Figures{measure.Rate: 0, waiting: 0, measure.OldestRunning: 3}, true},
+		"replica that falls behind":   {measure.Figures{measure.Rate: 0, waiting: 0, measure.Lag: 4}, true},
+		"work without a pause":        {measure.Figures{measure.Rate: 0, waiting: 0, measure.CPU: 0.2, measure.Waiting + "throttled": 0.8}, true},
+		"statements without waits":    {measure.Figures{measure.Rate: 50, waiting: 0, measure.Load + "unattributed": 0.005}, true},
+		"statements are not measured": {measure.Figures{}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := Figures{CPU: 0.03, Waiting + "throttled": 0.1}
+			f := measure.Figures{measure.CPU: 0.03, measure.Waiting + "throttled": 0.1}
 			maps.Copy(f, c.figures)
 			burst, now := steps(noon, f), noon.Add(10*time.Second)
 			guards := []crdtypes.GuardStatus{{Figure: crdtypes.GuardThrottled, Limit: "10%", For: "10s"}}
@@ -64,49 +65,49 @@ func TestOnlyALongStatementThatNeedsTheCPUStopsADecrease(t *testing.T) {
 		"an older agent, throttled for long":  {nil, 0.3, RollBack},
 		"an older agent, throttled for short": {nil, 0.03, Verified},
 	} {
-		burst := steps(noon, Figures{CPU: 0.05, Waiting + "throttled": c.throttled, Load + "run_queue": 0, Rate: 0, OldestRunning: 60})
-		burst[0].active = c.active
+		burst := steps(noon, measure.Figures{measure.CPU: 0.05, measure.Waiting + "throttled": c.throttled, measure.Load + "run_queue": 0, measure.Rate: 0, measure.OldestRunning: 60})
+		burst[0].Elapsed = c.active
 		require.Equal(t, c.want, decideCPU(t, Plan{}, burst), name)
 	}
 }
 
 func TestLongBackgroundWorkStopsADecreaseOnlyOnAPossibleReplica(t *testing.T) {
-	vacuum := Figures{CPU: 0.3, Waiting + "throttled": 0.7, Load + "run_queue": 0, Rate: 0}
+	vacuum := measure.Figures{measure.CPU: 0.3, measure.Waiting + "throttled": 0.7, measure.Load + "run_queue": 0, measure.Rate: 0}
 	require.Equal(t, Verified, decideCPU(t, Plan{NoUpstream: true}, steps(noon, vacuum)))
 	require.Equal(t, RollBack, decideCPU(t, Plan{}, steps(noon, vacuum)))
-	vacuum[Lag] = 0.1
+	vacuum[measure.Lag] = 0.1
 	require.Equal(t, Verified, decideCPU(t, Plan{}, steps(noon, vacuum)))
 }
 
 // The server has 80 transactions per second, which wait whenever it is throttled.
 func TestAShortJobNeitherPassesNorFailsASize(t *testing.T) {
-	step := func(inside, outside, throttled float64) Figures {
-		return Figures{Rate: 80, CPU: inside + outside, Load + "cpu": inside, Load + "run_queue": throttled, Waiting + "throttled": throttled}
+	step := func(inside, outside, throttled float64) measure.Figures {
+		return measure.Figures{measure.Rate: 80, measure.CPU: inside + outside, measure.Load + "cpu": inside, measure.Load + "run_queue": throttled, measure.Waiting + "throttled": throttled}
 	}
 	usual, job, edge := step(0.04, 0.02, 0), step(0.04, 0.035, 0.08), step(0.04, 0.021, 0.02)
 	for name, c := range map[string]struct {
-		after []Figures
+		after []measure.Figures
 		want  Action
 	}{
-		"autovacuum is running":           {[]Figures{job}, Wait},
-		"autovacuum has ended":            {[]Figures{job, usual}, Verified},
-		"it spans two steps":              {[]Figures{edge, job, usual}, Verified},
-		"the job does not end":            {[]Figures{job, job, job, job}, RollBack},
-		"the usual load is throttled":     {[]Figures{edge, edge}, RollBack},
-		"the usual load is far too large": {[]Figures{step(0.04, 0.02, 0.5)}, RollBack},
-		"statements cause the burst":      {[]Figures{step(0.06, 0.02, 0.08)}, RollBack},
+		"autovacuum is running":           {[]measure.Figures{job}, Wait},
+		"autovacuum has ended":            {[]measure.Figures{job, usual}, Verified},
+		"it spans two steps":              {[]measure.Figures{edge, job, usual}, Verified},
+		"the job does not end":            {[]measure.Figures{job, job, job, job}, RollBack},
+		"the usual load is throttled":     {[]measure.Figures{edge, edge}, RollBack},
+		"the usual load is far too large": {[]measure.Figures{step(0.04, 0.02, 0.5)}, RollBack},
+		"statements cause the burst":      {[]measure.Figures{step(0.06, 0.02, 0.08)}, RollBack},
 	} {
-		all := steps(noon.Add(-Baseline), append(slices.Repeat([]Figures{usual}, 6), c.after...)...)
+		all := steps(noon.Add(-Baseline), append(slices.Repeat([]measure.Figures{usual}, 6), c.after...)...)
 		require.Equal(t, c.want, decideCPU(t, Plan{}, all), name)
 	}
 }
 
 // decideCPU decides on the last step of a CPU decrease that was applied at noon.
-func decideCPU(t *testing.T, p Plan, all []Measured) Action {
+func decideCPU(t *testing.T, p Plan, all []measure.Measured) Action {
 	p.LowersCPU = true
 	guards := []crdtypes.GuardStatus{{Figure: crdtypes.GuardThrottled, Limit: "10%", For: "10s"}}
 	last := &all[len(all)-1]
-	d, err := Decide(&Observation{Plan: p, Guards: guards, Since: noon, Final: true, Steps: all}, last.Start.Add(length(last)))
+	d, err := Decide(&Observation{Plan: p, Guards: guards, Since: noon, Final: true, Steps: all}, last.Start.Add(last.Length()))
 	require.NoError(t, err)
 	return d.Action
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/ordering"
 )
 
@@ -62,7 +63,7 @@ func (v *BaselineViolation) Error() string { return v.Message }
 
 // Guards resolves the user's limits against the baseline. If none applies to the instance, a decrease gets the
 // DefaultLimits. The error is ErrNoBaseline, a *BaselineViolation, or the reason why a limit cannot be monitored.
-func (p Plan) Guards(baseline []Measured, now time.Time) ([]crdtypes.GuardStatus, error) {
+func (p Plan) Guards(baseline []measure.Measured, now time.Time) ([]crdtypes.GuardStatus, error) {
 	if p.Monitored() && len(baseline) == 0 {
 		return nil, ErrNoBaseline
 	}
@@ -77,7 +78,7 @@ func (p Plan) Guards(baseline []Measured, now time.Time) ([]crdtypes.GuardStatus
 	return p.resolve(DefaultLimits(baseline, p.LowersCPU, p.LowersMemory), true, baseline, now)
 }
 
-func (p Plan) resolve(limits []crdtypes.GuardLimit, defaults bool, baseline []Measured, now time.Time) ([]crdtypes.GuardStatus, error) {
+func (p Plan) resolve(limits []crdtypes.GuardLimit, defaults bool, baseline []measure.Measured, now time.Time) ([]crdtypes.GuardStatus, error) {
 	var guards []crdtypes.GuardStatus
 	start := now.Add(-Baseline)
 	for i := range limits {
@@ -111,7 +112,7 @@ type Observation struct {
 	// MinDuration extends the soak of the final size. If the Plan is not monitored, only this time has to pass.
 	MinDuration time.Duration
 	// Steps are the measurements since From, in order. Those of the Baseline before it show what is usual.
-	Steps []Measured
+	Steps []measure.Measured
 	// HistoryStart is when the agent started measuring, so that a restarted agent has time to measure again. It is
 	// zero if the agent could not be queried: the length of a gap is then unknown, and the caller's timeout applies.
 	HistoryStart time.Time
@@ -165,7 +166,7 @@ func Decide(o *Observation, now time.Time) (Decision, error) {
 	if o.Plan.LowersCPU && o.Plan.Soak == nil {
 		steps = withoutShortJobs(o.Guards, steps)
 	}
-	steps = slices.DeleteFunc(steps, func(m Measured) bool { return m.Start.Before(start) })
+	steps = slices.DeleteFunc(steps, func(m measure.Measured) bool { return m.Start.Before(start) })
 	a, err := Assess(o.Guards, steps, o.Since, now)
 	if err != nil {
 		return d, err

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 func soakOf(d crdtypes.Duration, limits ...crdtypes.GuardLimit) *crdtypes.Soak {
@@ -15,13 +16,13 @@ func soakOf(d crdtypes.Duration, limits ...crdtypes.GuardLimit) *crdtypes.Soak {
 }
 
 func TestPlanGuards(t *testing.T) {
-	baseline := func(throttled float64) []Measured {
-		return steps(noon, Figures{Rate: 100, P99: 0.01, Waiting + "throttled": throttled})
+	baseline := func(throttled float64) []measure.Measured {
+		return steps(noon, measure.Figures{measure.Rate: 100, measure.P99: 0.01, measure.Waiting + "throttled": throttled})
 	}
 	p99, lag := crdtypes.GuardLimit{MaxP99: "300%"}, crdtypes.GuardLimit{MaxReplicationDelay: lasting("5s")}
 	for name, c := range map[string]struct {
 		plan     Plan
-		baseline []Measured
+		baseline []measure.Measured
 		limits   []string
 		err      error
 	}{
@@ -57,7 +58,7 @@ func TestPlanGuards(t *testing.T) {
 
 func TestDecide(t *testing.T) {
 	at := func(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
-	healthy := func(n int) []Measured { return steps(noon, slices.Repeat([]Figures{quiet}, n)...) }
+	healthy := func(n int) []measure.Measured { return steps(noon, slices.Repeat([]measure.Figures{quiet}, n)...) }
 	cpu, memory, long := Plan{LowersCPU: true}, Plan{LowersMemory: true}, Plan{Soak: soakOf("5m")}
 	overlapping := steps(at(-5), slow, quiet)
 	const violation = "p99 200ms for 10s (limit: 50ms)"

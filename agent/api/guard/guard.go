@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 const (
@@ -36,7 +37,7 @@ type Verdict struct {
 
 // NewGuard resolves a limit against the baseline of an instance. ok is false if the limit does not apply: an instance
 // without replication has no lag, and an idle one has no rate to maintain.
-func NewGuard(g *crdtypes.GuardLimit, before []Measured) (s crdtypes.GuardStatus, ok bool, err error) {
+func NewGuard(g *crdtypes.GuardLimit, before []measure.Measured) (s crdtypes.GuardStatus, ok bool, err error) {
 	s.For = crdtypes.DurationOf(MinWindow)
 	if g.For != nil {
 		d, err := g.For.Parse()
@@ -45,16 +46,16 @@ func NewGuard(g *crdtypes.GuardLimit, before []Measured) (s crdtypes.GuardStatus
 		}
 		s.For = crdtypes.DurationOf(d)
 	}
-	rate, timed := mean(before, Rate)
+	rate, timed := mean(before, measure.Rate)
 	// An instance with sporadic traffic may be silent at any time.
-	s.Busy = rate >= busyRate && !slices.ContainsFunc(before, func(m Measured) bool {
-		r, known := m.Figures[Rate]
+	s.Busy = rate >= busyRate && !slices.ContainsFunc(before, func(m measure.Measured) bool {
+		r, known := m.Figures[measure.Rate]
 		return known && r == 0
 	})
 	switch {
 	case g.MaxP99 != "":
 		s.Figure = crdtypes.GuardP99
-		p99, known := mean(before, P99)
+		p99, known := mean(before, measure.P99)
 		if percent, relative, err := percentage(g.MaxP99); relative {
 			if err != nil || timed && !known {
 				return s, false, err // an idle instance has no baseline latency
@@ -66,7 +67,7 @@ func NewGuard(g *crdtypes.GuardLimit, before []Measured) (s crdtypes.GuardStatus
 		}
 	case g.MaxErrors != "":
 		s.Figure, s.Limit = crdtypes.GuardErrors, g.MaxErrors
-		if i := slices.IndexFunc(before, func(m Measured) bool { return m.ErrorsUnknown != "" }); i >= 0 {
+		if i := slices.IndexFunc(before, func(m measure.Measured) bool { return m.ErrorsUnknown != "" }); i >= 0 {
 			return s, false, fmt.Errorf("the error rate cannot be guarded: %s", before[i].ErrorsUnknown)
 		}
 	case g.MinRate != nil:
@@ -79,19 +80,19 @@ func NewGuard(g *crdtypes.GuardLimit, before []Measured) (s crdtypes.GuardStatus
 		}
 	case g.MaxReplicationDelay != nil:
 		s.Figure, s.Limit = crdtypes.GuardReplicationDelay, string(*g.MaxReplicationDelay)
-		if _, known := mean(before, Lag); !known {
+		if _, known := mean(before, measure.Lag); !known {
 			return s, false, nil
 		}
 		timed = true
 	case g.MaxThrottled != "":
 		s.Figure, s.Limit = crdtypes.GuardThrottled, g.MaxThrottled
-		if _, known := mean(before, Waiting+"throttled"); !known {
+		if _, known := mean(before, measure.Waiting+"throttled"); !known {
 			return s, false, fmt.Errorf("CPU throttling is not measured for this instance")
 		}
 		timed = true
 	case g.MaxMemoryStall != "":
 		s.Figure, s.Limit = crdtypes.GuardMemoryStall, g.MaxMemoryStall
-		if _, known := mean(before, Waiting+"memory"); !known {
+		if _, known := mean(before, measure.Waiting+"memory"); !known {
 			return s, false, fmt.Errorf("memory stalls are not measured for this instance: this requires cgroup v2 with pressure stall information (PSI)")
 		}
 		timed = true
@@ -112,7 +113,7 @@ func NewGuard(g *crdtypes.GuardLimit, before []Measured) (s crdtypes.GuardStatus
 
 // Evaluate checks a guard against the steps that ended after began. The steps must be in order and not merged, because
 // merging hides how long a metric was out of bounds. heard is the end of the last measurement that the caller has seen.
-func Evaluate(s *crdtypes.GuardStatus, steps []Measured, began, heard, now time.Time) (Verdict, error) {
+func Evaluate(s *crdtypes.GuardStatus, steps []measure.Measured, began, heard, now time.Time) (Verdict, error) {
 	v := Verdict{Worst: math.NaN(), Heard: heard}
 	limit, err := value(s)
 	if err != nil {
@@ -125,7 +126,7 @@ func Evaluate(s *crdtypes.GuardStatus, steps []Measured, began, heard, now time.
 	last := began
 	var since time.Time // start of the current run of out-of-bounds steps
 	for i := range steps {
-		end := steps[i].Start.Add(length(&steps[i]))
+		end := steps[i].Start.Add(steps[i].Length())
 		if !end.After(began) {
 			continue
 		}
@@ -173,24 +174,24 @@ func Evaluate(s *crdtypes.GuardStatus, steps []Measured, began, heard, now time.
 }
 
 // unknownValue names the guarded metric if a step has only a lower bound of it, and gives the reason.
-func unknownValue(s *crdtypes.GuardStatus, m *Measured) (metric, why string) {
+func unknownValue(s *crdtypes.GuardStatus, m *measure.Measured) (metric, why string) {
 	switch {
 	case s.Figure == crdtypes.GuardErrors && m.ErrorsUnknown != "":
 		return "the error rate", m.ErrorsUnknown
-	case s.Figure == crdtypes.GuardReplicationDelay && m.lagUnknown:
+	case s.Figure == crdtypes.GuardReplicationDelay && m.LagUnknown:
 		return "the replication lag", "the replica has stopped replicating, or does not answer the active probe"
 	}
 	return "", ""
 }
 
 // read returns a step's value of the guarded metric. silent means that a busy instance answered no statement.
-func read(s *crdtypes.GuardStatus, m *Measured) (x float64, known, silent bool) {
+func read(s *crdtypes.GuardStatus, m *measure.Measured) (x float64, known, silent bool) {
 	f := m.Figures
-	rate, timed := f[Rate]
+	rate, timed := f[measure.Rate]
 	silent = s.Busy && timed && rate == 0
 	switch s.Figure {
 	case crdtypes.GuardP99:
-		x, known = f[P99]
+		x, known = f[measure.P99]
 		return x, known || silent, silent
 	case crdtypes.GuardErrors:
 		if errors, _ := f.LeastErrors(); rate > 0 {
@@ -200,15 +201,15 @@ func read(s *crdtypes.GuardStatus, m *Measured) (x float64, known, silent bool) 
 	case crdtypes.GuardRate:
 		return rate, timed, false
 	case crdtypes.GuardReplicationDelay:
-		x, known = f[Lag]
-		return x, known || m.lagUnknown, false
+		x, known = f[measure.Lag]
+		return x, known || m.LagUnknown, false
 	case crdtypes.GuardThrottled:
-		x, known = f[Waiting+"throttled"]
+		x, known = f[measure.Waiting+"throttled"]
 		if v := f.Interval(); v.Measured() {
 			x = v.ThrottledShare()
 		}
 	case crdtypes.GuardMemoryStall:
-		x, known = f[Waiting+"memory"]
+		x, known = f[measure.Waiting+"memory"]
 	default:
 		x, known = f[networkMetric(s.Figure)]
 		// Without acknowledgements, as in a partition, there is no round-trip time to exceed the limit.
@@ -221,17 +222,17 @@ func read(s *crdtypes.GuardStatus, m *Measured) (x float64, known, silent bool) 
 
 // idle reports whether a step lacks a value because there was nothing to measure: the instance had no clients, or it
 // is now a primary and has no lag.
-func idle(s *crdtypes.GuardStatus, m *Measured) bool {
+func idle(s *crdtypes.GuardStatus, m *measure.Measured) bool {
 	switch s.Figure {
 	case crdtypes.GuardReplicationDelay:
 		return true
 	case crdtypes.GuardThrottled, crdtypes.GuardMemoryStall, crdtypes.GuardRetransmissions, crdtypes.GuardResets, crdtypes.GuardFailedConnects:
 		return false
 	case crdtypes.GuardRoundTrip:
-		_, polled := m.Figures[RemoteClients]
+		_, polled := m.Figures[measure.RemoteClients]
 		return polled
 	}
-	_, timed := m.Figures[Rate]
+	_, timed := m.Figures[measure.Rate]
 	return timed
 }
 
@@ -307,7 +308,7 @@ func FormatValue(f crdtypes.GuardFigure, v float64) string {
 }
 
 // mean is the time-weighted average over the steps that have the metric.
-func mean(steps []Measured, f Figure) (v float64, known bool) {
+func mean(steps []measure.Measured, f measure.Figure) (v float64, known bool) {
 	var sum, time float64
 	for i := range steps {
 		if x, ok := steps[i].Figures[f]; ok {
@@ -318,8 +319,4 @@ func mean(steps []Measured, f Figure) (v float64, known bool) {
 		return 0, false
 	}
 	return sum / time, true
-}
-
-func length(m *Measured) time.Duration {
-	return time.Duration(m.Seconds * float64(time.Second))
 }

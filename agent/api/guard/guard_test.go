@@ -10,26 +10,27 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // steps are ten seconds each, from a time on; one that is nil is missing.
-func steps(from time.Time, all ...Figures) []Measured {
-	var out []Measured
+func steps(from time.Time, all ...measure.Figures) []measure.Measured {
+	var out []measure.Measured
 	for i, f := range all {
 		if f != nil {
-			out = append(out, Measured{Start: from.Add(time.Duration(i) * 10 * time.Second), Step: Step{Seconds: 10, Figures: f}})
+			out = append(out, measure.Measured{Start: from.Add(time.Duration(i) * 10 * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 		}
 	}
 	return out
 }
 
 // figures are those of an instance with clients.
-func figures(rate, p99, errors float64) Figures {
-	f := Figures{Rate: rate, Errors: errors}
+func figures(rate, p99, errors float64) measure.Figures {
+	f := measure.Figures{measure.Rate: rate, measure.Errors: errors}
 	if rate > 0 {
-		f[P99] = p99
+		f[measure.P99] = p99
 	}
 	return f
 }
@@ -41,18 +42,20 @@ var (
 )
 
 func percent(s string) *intstr.IntOrString { v := intstr.FromString(s); return &v }
-func number(n int32) *intstr.IntOrString   { v := intstr.FromInt32(n); return &v }
+
+func number(n int32) *intstr.IntOrString { v := intstr.FromInt32(n); return &v }
+
 func lasting(d crdtypes.Duration) *crdtypes.Duration {
 	return &d
 }
 
 func TestLimitsFollowFromTheMinuteBefore(t *testing.T) {
 	before := steps(noon, figures(90, 0.008, 0), figures(110, 0.012, 0))
-	lag := steps(noon, Figures{Lag: 1})
+	lag := steps(noon, measure.Figures{measure.Lag: 1})
 	idle := steps(noon, halted, halted)
 	for name, c := range map[string]struct {
 		guard  crdtypes.GuardLimit
-		before []Measured
+		before []measure.Measured
 		limit  string // empty: not about this instance
 		busy   bool
 	}{
@@ -65,7 +68,7 @@ func TestLimitsFollowFromTheMinuteBefore(t *testing.T) {
 		"a rate":                             {crdtypes.GuardLimit{MinRate: number(20)}, before, "20", true},
 		"a share of the rate before":         {crdtypes.GuardLimit{MinRate: percent("50%")}, before, "50", true},
 		"a share of nothing":                 {crdtypes.GuardLimit{MinRate: percent("50%")}, idle, "", false},
-		"time held back":                     {crdtypes.GuardLimit{MaxThrottled: "10%"}, steps(noon, Figures{Waiting + "throttled": 0}), "10%", false},
+		"time held back":                     {crdtypes.GuardLimit{MaxThrottled: "10%"}, steps(noon, measure.Figures{measure.Waiting + "throttled": 0}), "10%", false},
 		"a delay":                            {crdtypes.GuardLimit{MaxReplicationDelay: lasting("30s")}, lag, "30s", false},
 		"a delay of one that is not replica": {crdtypes.GuardLimit{MaxReplicationDelay: lasting("30s")}, before, "", true},
 	} {
@@ -86,12 +89,12 @@ func TestInvalidGuards(t *testing.T) {
 	before := steps(noon, quiet)
 	for name, c := range map[string]struct {
 		guard  crdtypes.GuardLimit
-		before []Measured
+		before []measure.Measured
 		says   string
 	}{
 		"no figure":                       {crdtypes.GuardLimit{}, before, "specifies no limit"},
-		"statements that nobody times":    {crdtypes.GuardLimit{MaxP99: "50ms"}, steps(noon, Figures{CPU: 1}), "latency is not measured"},
-		"a rate that nobody counts":       {crdtypes.GuardLimit{MinRate: percent("50%")}, steps(noon, Figures{CPU: 1}), "latency is not measured"},
+		"statements that nobody times":    {crdtypes.GuardLimit{MaxP99: "50ms"}, steps(noon, measure.Figures{measure.CPU: 1}), "latency is not measured"},
+		"a rate that nobody counts":       {crdtypes.GuardLimit{MinRate: percent("50%")}, steps(noon, measure.Figures{measure.CPU: 1}), "latency is not measured"},
 		"a time in words":                 {crdtypes.GuardLimit{MaxP99: "soon"}, before, "not a duration"},
 		"a time of nothing":               {crdtypes.GuardLimit{MaxP99: "0s"}, before, "not a positive duration"},
 		"a share in words":                {crdtypes.GuardLimit{MaxP99: "some%"}, before, "not a percentage"},
@@ -116,12 +119,12 @@ func TestJudge(t *testing.T) {
 	rate := crdtypes.GuardStatus{Figure: crdtypes.GuardRate, Limit: "50", For: "10s", Busy: true}
 	failures := crdtypes.GuardStatus{Figure: crdtypes.GuardErrors, Limit: "5%", For: "10s", Busy: true}
 	delay := crdtypes.GuardStatus{Figure: crdtypes.GuardReplicationDelay, Limit: "5s", For: "10s"}
-	const held = Waiting + "throttled"
+	const held = measure.Waiting + "throttled"
 	throttled := crdtypes.GuardStatus{Figure: crdtypes.GuardThrottled, Limit: "10%", For: "10s"}
 	at := func(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
 	for name, c := range map[string]struct {
 		guard crdtypes.GuardStatus
-		steps []Measured
+		steps []measure.Measured
 		now   time.Time
 		says  string // empty: it holds
 		worst string
@@ -135,18 +138,18 @@ func TestJudge(t *testing.T) {
 		"it answers nothing":                   {p99, steps(noon, quiet, halted), at(20), "no statement was answered for 10s", "10ms"},
 		"it answers nothing, as before":        {idle, steps(noon, halted, halted), at(20), "", ""},
 		"it answers nothing for long, as ever": {idle, steps(noon, halted, halted, halted, halted, halted, halted, halted, halted), at(80), "", ""},
-		"it became a primary":                  {delay, steps(noon, Figures{Lag: 1}, quiet, quiet, quiet, quiet, quiet, quiet, quiet), at(80), "", "1s"},
+		"it became a primary":                  {delay, steps(noon, measure.Figures{measure.Lag: 1}, quiet, quiet, quiet, quiet, quiet, quiet, quiet), at(80), "", "1s"},
 		"it answers less":                      {rate, steps(noon, quiet, figures(49, 0.01, 0)), at(20), "rate 49/s for 10s (limit: 50/s)", "49/s"},
 		"it answers enough":                    {rate, steps(noon, figures(50, 0.01, 0)), at(10), "", "50/s"},
 		"statements fail":                      {failures, steps(noon, figures(100, 0.01, 6)), at(10), "errors 6% for 10s (limit: 5%)", "6%"},
 		"few fail":                             {failures, steps(noon, figures(100, 0.01, 5)), at(10), "", "5%"},
-		"its limit holds it back":              {throttled, steps(noon, Figures{held: 0.2, CPU: 0.6}), at(10), "throttled 25% for 10s (limit: 10%)", "25%"},
-		"of many processors some wait":         {throttled, steps(noon, Figures{held: 0.2, CPU: 11.8}, Figures{held: 0, CPU: 0}), at(20), "", "1.667%"},
-		"it is behind":                         {delay, steps(noon, Figures{Lag: 6}), at(10), "6s for 10s", "6s"},
+		"its limit holds it back":              {throttled, steps(noon, measure.Figures{held: 0.2, measure.CPU: 0.6}), at(10), "throttled 25% for 10s (limit: 10%)", "25%"},
+		"of many processors some wait":         {throttled, steps(noon, measure.Figures{held: 0.2, measure.CPU: 11.8}, measure.Figures{held: 0, measure.CPU: 0}), at(20), "", "1.667%"},
+		"it is behind":                         {delay, steps(noon, measure.Figures{measure.Lag: 6}), at(10), "6s for 10s", "6s"},
 		"nothing is measured yet":              {p99, nil, at(60), "", ""},
 		"nothing is measured":                  {p99, nil, at(61), "no measurements were received for 1m1s", ""},
 		"nothing is measured any more":         {p99, steps(noon, quiet), at(71), "no measurements were received for 1m1s", "10ms"},
-		"its statements are not timed anymore": {p99, steps(noon, quiet, Figures{CPU: 1}), at(75), "no measurements were received", "10ms"},
+		"its statements are not timed anymore": {p99, steps(noon, quiet, measure.Figures{measure.CPU: 1}), at(75), "no measurements were received", "10ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v, err := Evaluate(&c.guard, c.steps, noon, noon, c.now)
@@ -178,7 +181,7 @@ func TestWorstValueIsKept(t *testing.T) {
 func TestGuardHoldsOnUnchangedLoad(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := figures(rapid.Float64Range(0.2, 1e6).Draw(t, "rate"), rapid.Float64Range(1e-5, 1e3).Draw(t, "p99"), 0)
-		f[Errors] = f[Rate] * rapid.Float64Range(0, 0.01).Draw(t, "failing")
+		f[measure.Errors] = f[measure.Rate] * rapid.Float64Range(0, 0.01).Draw(t, "failing")
 		for _, g := range []crdtypes.GuardLimit{{MaxP99: "101%"}, {MaxErrors: "1.001%"}, {MinRate: percent("99%")}} {
 			s, about, err := NewGuard(&g, steps(noon, f, f))
 			require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
@@ -41,7 +42,7 @@ func TestOnlyAPrimaryMayStopReportingItsLag(t *testing.T) {
 			}}
 			lag := crdtypes.GuardStatus{Figure: crdtypes.GuardReplicationDelay, Limit: "5s", For: "20s"}
 
-			v, err := Evaluate(&lag, Steps(history), noon, noon, at(30).AsTime())
+			v, err := Evaluate(&lag, measure.Steps(history), noon, noon, at(30).AsTime())
 			require.NoError(t, err)
 			require.Equal(t, c.broken, v.Broken)
 			require.Equal(t, 1.0, v.Worst)

@@ -5,25 +5,26 @@ import (
 	"strconv"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 // networkMetric returns the metric that a network guard monitors, or "" for other guards.
-func networkMetric(f crdtypes.GuardFigure) Figure {
+func networkMetric(f crdtypes.GuardFigure) measure.Figure {
 	switch f {
 	case crdtypes.GuardRoundTrip:
-		return RoundTrip
+		return measure.RoundTrip
 	case crdtypes.GuardRetransmissions:
-		return Retransmissions
+		return measure.Retransmissions
 	case crdtypes.GuardResets:
-		return Resets
+		return measure.Resets
 	case crdtypes.GuardFailedConnects:
-		return FailedConnects
+		return measure.FailedConnects
 	}
 	return ""
 }
 
 // setNetwork sets a network limit. It fails if the agent cannot measure the metric.
-func setNetwork(s *crdtypes.GuardStatus, g *crdtypes.GuardLimit, before []Measured) error {
+func setNetwork(s *crdtypes.GuardStatus, g *crdtypes.GuardLimit, before []measure.Measured) error {
 	switch {
 	case g.MaxRoundTrip != nil:
 		s.Figure, s.Limit = crdtypes.GuardRoundTrip, string(*g.MaxRoundTrip)
@@ -40,7 +41,7 @@ func setNetwork(s *crdtypes.GuardStatus, g *crdtypes.GuardLimit, before []Measur
 		}
 		return nil
 	}
-	switch clients, polled := mean(before, RemoteClients); {
+	switch clients, polled := mean(before, measure.RemoteClients); {
 	case !polled:
 		return errors.New("client connections are not measured yet: retry in 30 seconds")
 	case clients == 0 && s.Busy:

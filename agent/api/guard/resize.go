@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
 
@@ -70,22 +71,22 @@ func roundedByRunc(millicores int64) int64 { return (millicores + 9) / 10 * 10 }
 
 // DefaultLimits returns the limits for a CPU or memory decrease without a soak: little throttling or memory stall, and
 // at most twice the worst p99 latency of the baseline. After a memory decrease, the cache has time to warm up.
-func DefaultLimits(before []Measured, cpu, memory bool) (all []crdtypes.GuardLimit) {
+func DefaultLimits(before []measure.Measured, cpu, memory bool) (all []crdtypes.GuardLimit) {
 	if cpu {
 		all = append(all, crdtypes.GuardLimit{MaxThrottled: fmt.Sprintf("%g%%", 100*state.ThrottledAbove)})
 	}
 	var window *crdtypes.Duration
 	if memory {
 		window = new(crdtypes.DurationOf(cacheWarmup))
-		if _, known := mean(before, Waiting+"memory"); known {
+		if _, known := mean(before, measure.Waiting+"memory"); known {
 			all = append(all, crdtypes.GuardLimit{MaxMemoryStall: maxMemoryStall, For: window})
 		}
 	}
 	worst := 0.0
 	for i := range before {
-		worst = max(worst, before[i].Figures[P99])
+		worst = max(worst, before[i].Figures[measure.P99])
 	}
-	if rate, _ := mean(before, Rate); worst > 0 && rate >= minRateForP99 {
+	if rate, _ := mean(before, measure.Rate); worst > 0 && rate >= minRateForP99 {
 		p99 := 2*time.Duration(worst*float64(time.Second)) + latencyNoise
 		all = append(all, crdtypes.GuardLimit{MaxP99: p99.Round(time.Microsecond).String(), For: window})
 	}
@@ -104,7 +105,7 @@ type Assessment struct {
 
 // Assess evaluates guards against the measurements since a change, and records the worst values in the guards.
 // Missing measurements are not a violation.
-func Assess(all []crdtypes.GuardStatus, steps []Measured, since, now time.Time) (Assessment, error) {
+func Assess(all []crdtypes.GuardStatus, steps []measure.Measured, since, now time.Time) (Assessment, error) {
 	b := Assessment{Until: since}
 	var broken []string
 	longest := MinWindow
@@ -125,8 +126,8 @@ func Assess(all []crdtypes.GuardStatus, steps []Measured, since, now time.Time) 
 	var seen time.Duration
 	for i := range steps {
 		if !steps[i].Start.Before(since) {
-			seen += length(&steps[i])
-			b.Until = steps[i].Start.Add(length(&steps[i]))
+			seen += steps[i].Length()
+			b.Until = steps[i].Start.Add(steps[i].Length())
 		}
 	}
 	b.Broken, b.Enough = strings.Join(broken, "; "), seen.Seconds() >= tolerance*longest.Seconds()

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 func TestCPUGoesDownByAFifthAndUpAtOnce(t *testing.T) {
@@ -34,12 +35,12 @@ func TestTheUsualLimitsFollowFromTheWorstMoment(t *testing.T) {
 	throttled := crdtypes.GuardLimit{MaxThrottled: "10%"}
 	require.Equal(t, []crdtypes.GuardLimit{throttled, {MaxP99: "25ms"}}, DefaultLimits(steps(noon, quiet, figures(100, 0.012, 0), quiet), true, false))
 	require.Equal(t, []crdtypes.GuardLimit{throttled}, DefaultLimits(steps(noon, figures(1, 0.012, 0)), true, false), "of ten statements a p99 says nothing")
-	require.Equal(t, []crdtypes.GuardLimit{throttled}, DefaultLimits(steps(noon, Figures{}), true, false), "nor is there one where none are timed")
+	require.Equal(t, []crdtypes.GuardLimit{throttled}, DefaultLimits(steps(noon, measure.Figures{}), true, false), "nor is there one where none are timed")
 
 	patience := new(crdtypes.Duration("30s"))
 	require.Equal(t, []crdtypes.GuardLimit{{MaxP99: "25ms", For: patience}}, DefaultLimits(steps(noon, figures(100, 0.012, 0)), false, true))
 	stalls := figures(100, 0.012, 0)
-	stalls[Waiting+"memory"] = 0.01
+	stalls[measure.Waiting+"memory"] = 0.01
 	require.Equal(t, []crdtypes.GuardLimit{throttled, {MaxMemoryStall: "10%", For: patience}, {MaxP99: "25ms", For: patience}}, DefaultLimits(steps(noon, stalls), true, true))
 }
 
@@ -75,7 +76,7 @@ func TestAssessReportsAnOutageOnce(t *testing.T) {
 		{Figure: crdtypes.GuardP99, Limit: "50ms", For: "10s", Busy: true},
 		{Figure: crdtypes.GuardErrors, Limit: "1%", For: "10s", Busy: true},
 	}
-	a, err := Assess(limits, steps(noon, Figures{Rate: 0}), noon, noon.Add(10*time.Second))
+	a, err := Assess(limits, steps(noon, measure.Figures{measure.Rate: 0}), noon, noon.Add(10*time.Second))
 	require.NoError(t, err)
 	require.Equal(t, "no statement was answered for 10s", a.Broken)
 	require.True(t, limits[0].Broken && limits[1].Broken)

@@ -10,11 +10,12 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 // thousandCalls is one step that starts at noon.
-func thousandCalls(errors uint64, unread *agentpb.Unread) []Measured {
-	return Steps(&agentpb.HistoryReply{Engine: "postgresql", Steps: []*agentpb.HistoryStep{{
+func thousandCalls(errors uint64, unread *agentpb.Unread) []measure.Measured {
+	return measure.Steps(&agentpb.HistoryReply{Engine: "postgresql", Steps: []*agentpb.HistoryStep{{
 		Start: timestamppb.New(noon), Length: durationpb.New(MinWindow), Statements: true, Calls: 1000, Errors: errors,
 		P99: durationpb.New(time.Millisecond), Unread: unread,
 		Waits: map[string]*durationpb.Duration{"throttled": durationpb.New(0)},

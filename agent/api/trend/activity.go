@@ -88,34 +88,34 @@ func activityOf(in *state.InstanceStatus) (a Activity) {
 func (a Activity) minus(old Activity, statements bool) (d Activity) {
 	d.RoundTrip = a.RoundTrip
 	if statements {
-		d.LoginTime, d.SentBytes = increase(a.LoginTime, old.LoginTime), increase(a.SentBytes, old.SentBytes)
-		d.Logins, d.FailedLogins = increase(a.Logins, old.Logins), increase(a.FailedLogins, old.FailedLogins)
-		d.Transactions, d.Rollbacks = increase(a.Transactions, old.Transactions), increase(a.Rollbacks, old.Rollbacks)
-		d.TransactionTime = increase(a.TransactionTime, old.TransactionTime)
+		d.LoginTime, d.SentBytes = Increase(a.LoginTime, old.LoginTime), Increase(a.SentBytes, old.SentBytes)
+		d.Logins, d.FailedLogins = Increase(a.Logins, old.Logins), Increase(a.FailedLogins, old.FailedLogins)
+		d.Transactions, d.Rollbacks = Increase(a.Transactions, old.Transactions), Increase(a.Rollbacks, old.Rollbacks)
+		d.TransactionTime = Increase(a.TransactionTime, old.TransactionTime)
 		d.Connections = a.Connections.minus(old.Connections)
 	}
 
 	d.HasNetwork = a.HasNetwork && old.HasNetwork
 	if d.HasNetwork {
-		d.Retransmissions, d.Segments = increase(a.Retransmissions, old.Retransmissions), increase(a.Segments, old.Segments)
+		d.Retransmissions, d.Segments = Increase(a.Retransmissions, old.Retransmissions), Increase(a.Segments, old.Segments)
 	}
 
 	d.HasEngine = a.HasEngine && old.HasEngine
 	if d.HasEngine {
-		d.CacheHits, d.CacheMisses = increase(a.CacheHits, old.CacheHits), increase(a.CacheMisses, old.CacheMisses)
-		d.LogBytes, d.Checkpoints = increase(a.LogBytes, old.LogBytes), increase(a.Checkpoints, old.Checkpoints)
-		d.Deadlocks = increase(a.Deadlocks, old.Deadlocks)
-		d.TempBytes, d.TempFiles = increase(a.TempBytes, old.TempBytes), increase(a.TempFiles, old.TempFiles)
-		d.RowsRead = increase(a.RowsRead, old.RowsRead)
+		d.CacheHits, d.CacheMisses = Increase(a.CacheHits, old.CacheHits), Increase(a.CacheMisses, old.CacheMisses)
+		d.LogBytes, d.Checkpoints = Increase(a.LogBytes, old.LogBytes), Increase(a.Checkpoints, old.Checkpoints)
+		d.Deadlocks = Increase(a.Deadlocks, old.Deadlocks)
+		d.TempBytes, d.TempFiles = Increase(a.TempBytes, old.TempBytes), Increase(a.TempFiles, old.TempFiles)
+		d.RowsRead = Increase(a.RowsRead, old.RowsRead)
 	}
 
 	d.HasDisk = a.HasDisk && old.HasDisk
 	if d.HasDisk {
-		d.ReadBytes, d.WrittenBytes = increase(a.ReadBytes, old.ReadBytes), increase(a.WrittenBytes, old.WrittenBytes)
+		d.ReadBytes, d.WrittenBytes = Increase(a.ReadBytes, old.ReadBytes), Increase(a.WrittenBytes, old.WrittenBytes)
 	}
 
 	if a.HasCommits && old.HasCommits {
-		d.HasCommits, d.Commits = true, increase(a.Commits, old.Commits)
+		d.HasCommits, d.Commits = true, Increase(a.Commits, old.Commits)
 	}
 	return d
 }
@@ -136,14 +136,14 @@ func (a Activity) plus(o Activity) Activity {
 }
 
 const (
-	// maxNames is the number of names in one dimension of a summary's load. The others are combined.
-	maxNames = 5
+	// MaxNames is the number of names in one dimension of a summary's load. The others are combined.
+	MaxNames = 5
 	// maxGathered is the number of names of all dimensions from which addLoad drops the lighter ones.
 	maxGathered = 200
 )
 
-// addLoad adds to a list of bounded length, which it modifies.
-func addLoad(sum, more []state.NamedLoad) []state.NamedLoad {
+// AddLoad adds to a list of bounded length, which it modifies.
+func AddLoad(sum, more []state.NamedLoad) []state.NamedLoad {
 	for _, l := range more {
 		same := func(s state.NamedLoad) bool { return s.Name == l.Name && s.Dimension == l.Dimension }
 		if i := slices.IndexFunc(sum, same); i >= 0 {
@@ -153,7 +153,7 @@ func addLoad(sum, more []state.NamedLoad) []state.NamedLoad {
 		}
 	}
 	if len(sum) > maxGathered {
-		return topLoad(sum, 4*maxNames)
+		return topLoad(sum, 4*MaxNames)
 	}
 	return sum
 }

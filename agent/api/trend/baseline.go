@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/gob"
 	"fmt"
-	"slices"
 	"time"
 )
 
@@ -26,15 +25,15 @@ type Baseline struct {
 	// Awaited is true if it has no steps, and only says that the server has moved and its baseline has not arrived.
 	Awaited bool
 
-	steps []*packedStep
-	// references is by digest. It is shared.
-	references map[string]Reference
+	steps []*PackedStep
+	// References is by digest. It is shared.
+	References map[string]Reference
 }
 
 // NewBaseline keeps the steps before a problem, and its first ones.
 func NewBaseline(points []Summary, onset time.Time) *Baseline {
 	b := &Baseline{Onset: onset}
-	var k packer
+	var k Packer
 	for _, s := range points {
 		if s.Start.Sub(onset) >= onsetLength {
 			break
@@ -43,15 +42,8 @@ func NewBaseline(points []Summary, onset time.Time) *Baseline {
 		s.NamedLoad = nil
 		s.Clients = nil
 		s.Judgment = Judgment{}
-		b.steps = append(b.steps, k.pack(s))
+		b.steps = append(b.steps, k.Pack(s))
 	}
-	return b
-}
-
-// BaselineAt is like NewBaseline for the points, and also keeps what their digests cost on earlier days.
-func (h *History) BaselineAt(onset time.Time) *Baseline {
-	b := NewBaseline(h.Points, onset)
-	b.references = h.references()
 	return b
 }
 
@@ -67,30 +59,7 @@ func (b Baseline) WithDigest(id string) *Baseline {
 }
 
 // Steps returns the steps in chronological order.
-func (b *Baseline) Steps() []Summary { return appendUnpacked(nil, b.steps...) }
-
-// Bequest returns the baseline for the successor of a server that has served until the given time.
-func (h *History) Bequest(until time.Time) *Baseline {
-	if h.Baseline.IsAwaitedAt(until) {
-		return h.Baseline
-	}
-
-	steps := h.Points
-	usualUntil := until
-	var digest string
-	if kept := h.Baseline; kept != nil && !kept.Awaited && kept.Onset.Before(until) {
-		steps = kept.Steps()
-		usualUntil = kept.Onset
-		digest = kept.Digest
-	}
-
-	steps = slices.DeleteFunc(slices.Clone(steps), func(s Summary) bool { return s.End().After(usualUntil) })
-	b := NewBaseline(steps, until)
-	b.Digest = digest
-	b.references = h.references()
-	b.Inherited = true
-	return b
-}
+func (b *Baseline) Steps() []Summary { return AppendUnpacked(nil, b.steps...) }
 
 // storedBaseline is stored and sent by its field names.
 type storedBaseline struct {
@@ -105,7 +74,7 @@ type storedBaseline struct {
 // Encode returns the baseline for a file, or for another agent.
 func (b *Baseline) Encode() ([]byte, error) {
 	var data bytes.Buffer
-	err := gob.NewEncoder(&data).Encode(storedBaseline{b.Onset, b.Digest, b.Inherited, b.Awaited, b.Steps(), b.references})
+	err := gob.NewEncoder(&data).Encode(storedBaseline{b.Onset, b.Digest, b.Inherited, b.Awaited, b.Steps(), b.References})
 	return data.Bytes(), err
 }
 
@@ -120,6 +89,6 @@ func DecodeBaseline(data []byte) (*Baseline, error) {
 	b.Digest = stored.Digest
 	b.Inherited = stored.Inherited
 	b.Awaited = stored.Awaited
-	b.references = stored.References
+	b.References = stored.References
 	return b, nil
 }

@@ -45,7 +45,7 @@ func (c ConnectionCounts) minus(old ConnectionCounts) ConnectionCounts {
 	if !c.Known || !old.Known {
 		return ConnectionCounts{}
 	}
-	return c.combine(old, increase[uint64])
+	return c.combine(old, Increase[uint64])
 }
 
 func (c ConnectionCounts) plus(o ConnectionCounts) ConnectionCounts {

@@ -32,7 +32,7 @@ func (h Histogram) minus(old Histogram) Histogram {
 	out := Histogram{Schema: h.Schema}
 	for i, n := range h.Buckets {
 		if h.Schema == old.Schema {
-			n = increase(n, old.Buckets[i])
+			n = Increase(n, old.Buckets[i])
 		}
 		if n > 0 {
 			if out.Buckets == nil {
@@ -81,11 +81,11 @@ func (h Histogram) Quantile(q float64) time.Duration {
 		}
 		below += n
 	}
-	return seconds(last)
+	return Seconds(last)
 }
 
-// seconds converts seconds to a duration without overflow.
-func seconds(s float64) time.Duration {
+// Seconds converts seconds to a duration without overflow.
+func Seconds(s float64) time.Duration {
 	ns := s * float64(time.Second)
 	switch {
 	case !(ns > 0):
@@ -96,9 +96,9 @@ func seconds(s float64) time.Duration {
 	return time.Duration(ns)
 }
 
-// increase returns the increase of a counter. A decrease means that the counter was reset, so the increase
+// Increase returns the increase of a counter. A decrease means that the counter was reset, so the increase
 // is its current value.
-func increase[T uint64 | int64 | time.Duration](now, old T) T {
+func Increase[T uint64 | int64 | time.Duration](now, old T) T {
 	if now < old {
 		return max(now, 0)
 	}

@@ -2,7 +2,6 @@ package trend
 
 import (
 	"slices"
-	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
@@ -70,23 +69,4 @@ func (j Judgment) weight() int {
 		return 1
 	}
 	return 0
-}
-
-// Judge passes the fine steps that end after t to a function, and stores the judgments that it returns.
-func (b *Book) Judge(id string, t time.Time, judge func(*Summary) Judgment) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	r := b.rings[id]
-	if r == nil {
-		return
-	}
-
-	for i, packed := range r.fine {
-		if !packed.end().After(t) {
-			continue
-		}
-		s := appendUnpacked(nil, packed)[0]
-		s.Judgment = judge(&s)
-		r.fine[i] = r.packer.pack(s)
-	}
 }

@@ -13,9 +13,9 @@ import (
 // maxStrings is the size from which a packer starts a new table, so that old strings are freed with their steps.
 const maxStrings = 1024
 
-// packedStep has the fields of a step that are not zero, as variable-length integers. That takes a fifth of the memory.
-type packedStep struct {
-	start   time.Time
+// PackedStep has the fields of a step that are not zero, as variable-length integers. That takes a fifth of the memory.
+type PackedStep struct {
+	Start   time.Time
 	length  time.Duration
 	numbers []byte
 	strings *stringTable
@@ -23,7 +23,7 @@ type packedStep struct {
 	opaque []any
 }
 
-func (p *packedStep) end() time.Time { return p.start.Add(p.length) }
+func (p *PackedStep) End() time.Time { return p.Start.Add(p.length) }
 
 // stringTable numbers the digests and names that the steps of an instance repeat.
 type stringTable struct {
@@ -71,18 +71,18 @@ func layoutOf(t reflect.Type) layout {
 	return l
 }
 
-// packer packs the steps of one instance. The zero value is ready for use.
-type packer struct {
+// Packer packs the steps of one instance. The zero value is ready for use.
+type Packer struct {
 	strings *stringTable
 	// size is that of the latest step.
 	size int
 }
 
-func (k *packer) pack(s Summary) *packedStep {
+func (k *Packer) Pack(s Summary) *PackedStep {
 	if k.strings == nil || len(k.strings.all) >= maxStrings {
 		k.strings = &stringTable{}
 	}
-	p := &packedStep{start: s.Start, length: s.Length, strings: k.strings, numbers: make([]byte, 0, k.size)}
+	p := &PackedStep{Start: s.Start, length: s.Length, strings: k.strings, numbers: make([]byte, 0, k.size)}
 	// The long lists follow the totals, so that a reader can stop before them.
 	lists := Summary{Digests: s.Digests, Templates: s.Templates, NamedLoad: s.NamedLoad, Supplies: s.Supplies, Clients: s.Clients}
 	s.Clients = nil
@@ -96,9 +96,9 @@ func (k *packer) pack(s Summary) *packedStep {
 	return p
 }
 
-func (p *packedStep) writeNumber(n uint64) { p.numbers = binary.AppendUvarint(p.numbers, n) }
+func (p *PackedStep) writeNumber(n uint64) { p.numbers = binary.AppendUvarint(p.numbers, n) }
 
-func (p *packedStep) writeBool(b bool) {
+func (p *PackedStep) writeBool(b bool) {
 	if b {
 		p.writeNumber(1)
 	} else {
@@ -106,7 +106,7 @@ func (p *packedStep) writeBool(b bool) {
 	}
 }
 
-func (p *packedStep) write(l *layout, v reflect.Value) {
+func (p *PackedStep) write(l *layout, v reflect.Value) {
 	switch l.kind {
 	case reflect.Bool:
 		p.writeBool(v.Bool())
@@ -135,7 +135,7 @@ func (p *packedStep) write(l *layout, v reflect.Value) {
 	}
 }
 
-func (p *packedStep) writeFields(l *layout, v reflect.Value) {
+func (p *PackedStep) writeFields(l *layout, v reflect.Value) {
 	var mask uint64
 	for i := range l.parts {
 		if !v.Field(i).IsZero() {
@@ -149,18 +149,18 @@ func (p *packedStep) writeFields(l *layout, v reflect.Value) {
 	}
 }
 
-// appendUnpacked appends steps to a list.
-func appendUnpacked(all []Summary, steps ...*packedStep) []Summary {
+// AppendUnpacked appends steps to a list.
+func AppendUnpacked(all []Summary, steps ...*PackedStep) []Summary {
 	all = slices.Grow(all, len(steps))
 	for _, p := range steps {
-		all = p.appendTo(all, true)
+		all = p.AppendTo(all, true)
 	}
 	return all
 }
 
-func (p *packedStep) appendTo(all []Summary, withLists bool) []Summary {
-	all = append(all, Summary{Start: p.start, Length: p.length})
-	u, s := unpacker{packedStep: *p}, reflect.ValueOf(&all[len(all)-1]).Elem()
+func (p *PackedStep) AppendTo(all []Summary, withLists bool) []Summary {
+	all = append(all, Summary{Start: p.Start, Length: p.length})
+	u, s := unpacker{PackedStep: *p}, reflect.ValueOf(&all[len(all)-1]).Elem()
 	u.read(&summaryLayout, s)
 	if withLists {
 		u.read(&summaryLayout, s)
@@ -170,7 +170,7 @@ func (p *packedStep) appendTo(all []Summary, withLists bool) []Summary {
 
 // unpacker reads a step. Unlike a shrinking slice, an offset needs no write barrier.
 type unpacker struct {
-	packedStep
+	PackedStep
 	offset int
 }
 

@@ -78,9 +78,9 @@ func (c Counts) minus(old Counts) Counts {
 		return c
 	}
 	return Counts{
-		Calls: c.Calls - old.Calls, Errors: increase(c.Errors, old.Errors), Rows: increase(c.Rows, old.Rows), Busy: increase(c.Busy, old.Busy),
-		Batched: increase(c.Batched, old.Batched), Abandoned: increase(c.Abandoned, old.Abandoned), Time: c.Time.Since(old.Time),
-		Idle: increase(c.Idle, old.Idle),
+		Calls: c.Calls - old.Calls, Errors: Increase(c.Errors, old.Errors), Rows: Increase(c.Rows, old.Rows), Busy: Increase(c.Busy, old.Busy),
+		Batched: Increase(c.Batched, old.Batched), Abandoned: Increase(c.Abandoned, old.Abandoned), Time: c.Time.Since(old.Time),
+		Idle: Increase(c.Idle, old.Idle),
 	}
 }
 
@@ -147,8 +147,8 @@ type Gauges struct {
 // PoolUsed returns the number of a gateway's connections that may have served requests.
 func (g Gauges) PoolUsed() int32 { return g.PoolSize - g.PoolUnused }
 
-// highest returns the maximum of each field, and of PoolUsed.
-func (g Gauges) highest(o Gauges) Gauges {
+// Highest returns the maximum of each field, and of PoolUsed.
+func (g Gauges) Highest(o Gauges) Gauges {
 	return Gauges{
 		InFlight: max(g.InFlight, o.InFlight), OpenTransactions: max(g.OpenTransactions, o.OpenTransactions),
 		Connections: max(g.Connections, o.Connections), OldestInFlight: max(g.OldestInFlight, o.OldestInFlight),
@@ -292,13 +292,13 @@ func latelyOf(in *state.InstanceStatus) *Lately {
 	if in.UsageBefore == nil || in.Usage == nil {
 		return &Lately{}
 	}
-	s := usageBetween(in.UsageBefore, in.Usage)
+	s := UsageBetween(in.UsageBefore, in.Usage)
 	s.Waits[Throttled] = Meter{} // it is not a sampled wait
 	return &Lately{s.Length, s.Waits, s.Fsync.Count}
 }
 
-// usageBetween summarizes the period between two readings of the usage.
-func usageBetween(before, after *state.Usage) Summary {
+// UsageBetween summarizes the period between two readings of the usage.
+func UsageBetween(before, after *state.Usage) Summary {
 	read := func(u *state.Usage) Sample {
 		s := Sample{Time: u.Time}
 
@@ -352,7 +352,7 @@ func (l Losses) minus(old Losses) Losses {
 	if !l.Known || !old.Known {
 		return Losses{}
 	}
-	return Losses{true, increase(l.Uncounted, old.Uncounted), increase(l.Partial, old.Partial)}
+	return Losses{true, Increase(l.Uncounted, old.Uncounted), Increase(l.Partial, old.Partial)}
 }
 
 func (l Losses) plus(o Losses) Losses {
@@ -365,8 +365,8 @@ const auth, ddl = "auth", "ddl"
 // operationSchema is the schema of state.Operation.Native.
 const operationSchema = 3
 
-// gaugesOf extracts an instance's gauges. It is cheap enough to call on every tick.
-func gaugesOf(in *state.InstanceStatus) Gauges {
+// GaugesOf extracts an instance's gauges. It is cheap enough to call on every tick.
+func GaugesOf(in *state.InstanceStatus) Gauges {
 	st := in.Statements
 	if st == nil {
 		return listedGauges(in.Sessions)
@@ -385,11 +385,11 @@ func gaugesOf(in *state.InstanceStatus) Gauges {
 	}
 }
 
-// totalsOf builds the part of a Sample that is cheap enough for every tick. Its only digests are the active probe's.
-func totalsOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
+// TotalsOf builds the part of a Sample that is cheap enough for every tick. Its only digests are the active probe's.
+func TotalsOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 	out := Sample{
 		Time: s.Time, ID: in.ID, Name: in.Name, Engine: string(in.Engine), Cgroup: in.Cgroup.ID, MainPID: in.MainPID,
-		Gauges: gaugesOf(in), Histogram: Histogram{Schema: operationSchema},
+		Gauges: GaugesOf(in), Histogram: Histogram{Schema: operationSchema},
 	}
 	if in.Active != nil {
 		out.Replication, out.probeDigests = replicationOf(in.Active), in.Active.Digests
@@ -409,15 +409,15 @@ func totalsOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 
 // SampleOf builds an instance's Sample from a snapshot. The result shares maps with the snapshot.
 func SampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
-	out := stepSampleOf(s, in).withAllDigests()
+	out := StepSampleOf(s, in).WithAllDigests()
 	if in.Sessions != nil {
 		out.Ended = in.Sessions.RecentlyEnded
 	}
 	return out
 }
 
-// withAllDigests sets the Digests of a result of stepSampleOf.
-func (s Sample) withAllDigests() Sample {
+// WithAllDigests sets the Digests of a result of stepSampleOf.
+func (s Sample) WithAllDigests() Sample {
 	if s.Statements {
 		s.Digests = make([]Digest, len(s.listed))
 		for i := range s.listed {
@@ -460,9 +460,9 @@ func withChangedDigests(old, now Sample) (Sample, Sample) {
 	return old, now
 }
 
-// stepSampleOf is like SampleOf, but shares the digests with the snapshot. See withChangedDigests.
-func stepSampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
-	out := totalsOf(s, in)
+// StepSampleOf is like SampleOf, but shares the digests with the snapshot. See withChangedDigests.
+func StepSampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
+	out := TotalsOf(s, in)
 	out.Time = s.Time.Round(0) // steps are stored, so they use only the wall clock
 	out.Lost, out.Lately, out.activity = LossesOf(s.Probe.Lost), latelyOf(in), activityOf(in)
 	out.supplies = suppliesOf(s, in)

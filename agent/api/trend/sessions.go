@@ -5,15 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
 )
-
-// maxChain is the number of sessions that a step keeps of a blocking chain.
-const maxChain = 6
-
-// maxSenders is the number of senders that a step keeps, and maxAdvisory that of the waits for advisory locks.
-const maxSenders, maxAdvisory = 12, 16
 
 // SessionSummary is the evidence about sessions in an interval. It identifies users and clients.
 type SessionSummary struct {
@@ -43,49 +36,9 @@ type SessionSummary struct {
 	Ended []state.ClientOutcome
 }
 
-func sessionSummaryOf(in *state.InstanceStatus) SessionSummary {
-	s := in.Sessions
-	if s == nil {
-		return SessionSummary{Holders: holdersOf(in)}
-	}
-	out := SessionSummary{Silent: s.Silent, Unreadable: s.Unreadable, Notes: s.Notes, Access: s.Access}
-
-	out.Senders = slices.Clone(s.Logins)
-	if in.Active != nil {
-		out.Standby, out.Tasks = in.Active.AwaitedStandby, in.Active.Tasks
-	}
-
-	out.Holders, out.Ended = holdersOf(in), s.Ended
-	if s.Blocking != nil {
-		b := *s.Blocking
-		b.Chain = advisoryLast(b.Chain)
-		b.Chain = slices.Clone(b.Chain[:min(len(b.Chain), maxChain)])
-		for i := range b.Chain {
-			b.Chain[i].EndCommand = "" // the ID may belong to another session by the time it is read
-		}
-		out.Blocking = &b
-	}
-	for _, x := range s.List {
-		if x.Digest != "" {
-			out.Senders = state.AddSender(out.Senders, state.Sender{Of: x.Digest, User: x.User, Application: x.Application, Count: 1})
-		}
-		if len(out.Advisory) < maxAdvisory && locktree.IsAdvisory(x) {
-			out.Advisory = append(out.Advisory, x.Digest)
-		}
-		if x.TransactionAge >= Step && (out.Oldest == nil || x.TransactionAge > out.Oldest.TransactionAge) {
-			out.Oldest = new(x)
-		}
-		unread := x.Digest == "" && x.State == state.SessionRunning && x.Age >= time.Second
-		if unread {
-			out.Unread = olderUnread(out.Unread, new(x))
-		}
-	}
-	return out
-}
-
-// olderUnread returns the session with the older statement. Either can be nil. If their ages are similar, it prefers
+// OlderUnread returns the session with the older statement. Either can be nil. If their ages are similar, it prefers
 // the one that the server has described.
-func olderUnread(a, b *state.Session) *state.Session {
+func OlderUnread(a, b *state.Session) *state.Session {
 	const similar = 500 * time.Millisecond
 	rank := func(x *state.Session) time.Duration {
 		if x.Text != "" {
@@ -97,25 +50,6 @@ func olderUnread(a, b *state.Session) *state.Session {
 		return b
 	}
 	return a
-}
-
-// advisoryLast keeps a leader election from displacing other trees in a shortened chain.
-func advisoryLast(chain []state.ChainLink) []state.ChainLink {
-	var first, last []state.ChainLink
-	for _, tree := range locktree.Trees(chain) {
-		if locktree.IsAdvisory(tree[len(tree)-1].Session) {
-			last = append(last, tree...)
-		} else {
-			first = append(first, tree...)
-		}
-	}
-	return append(first, last...)
-}
-
-// topSenders sorts all.
-func topSenders(all []state.Sender) []state.Sender {
-	slices.SortStableFunc(all, func(a, b state.Sender) int { return cmp.Compare(b.Count, a.Count) })
-	return slices.Clone(all[:min(len(all), maxSenders)])
 }
 
 // outweighs prefers a lasting wait that the server has confirmed, and otherwise the longer one.
@@ -135,7 +69,7 @@ func (s SessionSummary) Plus(next SessionSummary) SessionSummary {
 	if a, b := s.Oldest, next.Oldest; a == nil || b != nil && b.TransactionAge >= a.TransactionAge {
 		s.Oldest = b
 	}
-	s.Unread = olderUnread(s.Unread, next.Unread)
+	s.Unread = OlderUnread(s.Unread, next.Unread)
 	if len(next.Advisory) >= len(s.Advisory) {
 		s.Advisory = next.Advisory
 	}

@@ -37,7 +37,7 @@ func (b *Baseline) Sketch() ([]byte, error) {
 
 	s := sketch{Digest: b.Digest, Step: figuresOf(Merge(steps, Digests)), References: map[string]Reference{}}
 	for _, d := range s.Step.Digests {
-		if r, known := b.references[d.ID]; known {
+		if r, known := b.References[d.ID]; known {
 			s.References[d.ID] = r
 		}
 	}
@@ -60,7 +60,7 @@ func (b *Baseline) Sketch() ([]byte, error) {
 // BaselineFromSketch returns the Bequest of a server that has served until the given time. data can be empty.
 func BaselineFromSketch(data []byte, until time.Time) (*Baseline, error) {
 	if len(data) == 0 {
-		return (&History{}).Bequest(until), nil
+		return &Baseline{Onset: until, Inherited: true}, nil
 	}
 
 	var s sketch
@@ -76,7 +76,7 @@ func BaselineFromSketch(data []byte, until time.Time) (*Baseline, error) {
 
 	b := NewBaseline(steps, until)
 	b.Digest = s.Digest
-	b.references = s.References
+	b.References = s.References
 	b.Inherited = true
 	return b, nil
 }

@@ -139,8 +139,8 @@ func (s *Summary) Load(d time.Duration) float64 {
 	return d.Seconds() / s.Length.Seconds()
 }
 
-// maxCodes is the maximum number of error codes in a summary.
-const maxCodes = 4
+// MaxCodes is the maximum number of error codes in a summary.
+const MaxCodes = 4
 
 // Between summarizes the interval between two samples, and keeps the given number of digests. Length is
 // 0 if the clock did not advance. A metric that is missing from either sample is omitted, because its
@@ -160,7 +160,7 @@ func Between(old, now *Sample, digests int) Summary {
 	}
 	if now.MainPID != old.MainPID {
 		out.Restarts = 1
-		out.OOMKills = podKills(old, now)
+		out.OOMKills = PodKills(old, now)
 	}
 	// A recreated cgroup counts from zero, even if its counters already exceed the old values.
 	before := *old
@@ -172,7 +172,7 @@ func Between(old, now *Sample, digests int) Summary {
 	}
 	out.CPU = meter(before.CPU, now.CPU)
 	if old.Limits.Known && now.Limits.Known {
-		out.OOMKills = max(out.OOMKills, increase(now.OOMKills, before.OOMKills))
+		out.OOMKills = max(out.OOMKills, Increase(now.OOMKills, before.OOMKills))
 	}
 	for w := range out.Waits {
 		out.Waits[w] = meter(before.Waits[w], now.Waits[w])
@@ -186,13 +186,13 @@ func Between(old, now *Sample, digests int) Summary {
 	return out
 }
 
-// podKills returns the pod's OOM kills between two samples. If a kill ends a container, only the pod's
+// PodKills returns the pod's OOM kills between two samples. If a kill ends a container, only the pod's
 // counter shows it, because the container's cgroup is removed.
-func podKills(old, now *Sample) int64 {
+func PodKills(old, now *Sample) int64 {
 	if old.PodOOMKills == nil || now.PodOOMKills == nil {
 		return 0
 	}
-	return increase(*now.PodOOMKills, *old.PodOOMKills)
+	return Increase(*now.PodOOMKills, *old.PodOOMKills)
 }
 
 // rescale rescales the sampled waits from their measurement period to the summary's length, preserving
@@ -221,7 +221,7 @@ func (s *Summary) statements(old, now *Sample, digests int) {
 	took := now.Histogram.minus(old.Histogram)
 	s.withoutProbe(old, now, took)
 	s.P50, s.P99 = took.Quantile(0.5), took.Quantile(0.99)
-	s.SeenBytes, s.SocketBytes = increase(now.SeenBytes, old.SeenBytes), increase(now.SocketBytes, old.SocketBytes)
+	s.SeenBytes, s.SocketBytes = Increase(now.SeenBytes, old.SeenBytes), Increase(now.SocketBytes, old.SocketBytes)
 	s.Codes, s.Running = topCodes(codesBetween(old.Codes, now.Codes)), slices.Clone(now.Running)
 	for i := range s.Running {
 		s.Running[i].Text = ""
@@ -237,7 +237,7 @@ func meter(old, now Meter) Meter {
 	if !now.Known || !old.Known {
 		return Meter{}
 	}
-	return Meter{true, increase(now.Total, old.Total)}
+	return Meter{true, Increase(now.Total, old.Total)}
 }
 
 func latencyBetween(old, now Latency) Quick {
@@ -279,7 +279,7 @@ func activeDigests(old, now *Sample) []DigestSummary {
 func (s *Summary) keepHeaviest(old, now *Sample, digests int) {
 	s.Digests, s.Templates = heaviest(s.Digests, digests), templatesBetween(old, now, digests)
 	for i := range s.Digests {
-		before, d := old.digest(s.Digests[i].ID), now.digest(s.Digests[i].ID)
+		before, d := old.Digest(s.Digests[i].ID), now.Digest(s.Digests[i].ID)
 		if d.Calls < before.Calls {
 			before = Digest{}
 		}
@@ -309,7 +309,7 @@ func heaviest(d []DigestSummary, keep int) []DigestSummary {
 func codesBetween(old, now map[string]uint64) (codes []Code) {
 	for code, n := range now {
 		// Redis Cluster redirects have codes, but are not failures.
-		n = increase(n, old[code])
+		n = Increase(n, old[code])
 		if n > 0 && code != "MOVED" && code != "ASK" {
 			codes = append(codes, Code{code, n})
 		}
@@ -331,8 +331,8 @@ func addCodes(sum, more []Code) []Code {
 
 func topCodes(c []Code) []Code {
 	slices.SortFunc(c, func(a, b Code) int { return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Code, b.Code)) })
-	if len(c) > maxCodes {
-		c = slices.Clone(c[:maxCodes])
+	if len(c) > MaxCodes {
+		c = slices.Clone(c[:MaxCodes])
 	}
 	return slices.Clip(c)
 }
@@ -353,7 +353,7 @@ func Merge(all []Summary, digests int) Summary {
 	for i := range all[1:] {
 		out.join(&all[i+1], at)
 	}
-	out.NamedLoad = topLoad(out.NamedLoad, maxNames)
+	out.NamedLoad = topLoad(out.NamedLoad, MaxNames)
 	out.Digests, out.Templates = heaviest(out.Digests, digests), topTemplates(out.Templates, digests)
 	out.Codes = topCodes(out.Codes)
 	return out
@@ -368,7 +368,7 @@ func (s *Summary) join(next *Summary, at map[string]int) {
 	s.LoadSplit = s.LoadSplit.Plus(next.LoadSplit)
 	s.Unread = s.Unread.Plus(next.Unread)
 	s.P50, s.P99 = max(s.P50, next.P50), max(s.P99, next.P99)
-	s.Gauges = s.Gauges.highest(next.Gauges)
+	s.Gauges = s.Gauges.Highest(next.Gauges)
 	if len(s.Running) == 0 || len(next.Running) > 0 && next.Running[0].Age >= s.Running[0].Age {
 		s.Running = next.Running
 	}
@@ -388,7 +388,7 @@ func (s *Summary) join(next *Summary, at map[string]int) {
 	s.PeerTraffic = s.PeerTraffic.Plus(next.PeerTraffic).Slowest()
 	s.Clients = joinClients(s.Clients, next.Clients)
 	s.Sessions = s.Sessions.Plus(next.Sessions)
-	s.NamedLoad, s.Changes = addLoad(s.NamedLoad, next.NamedLoad), joinChanges(s.Changes, next.Changes)
+	s.NamedLoad, s.Changes = AddLoad(s.NamedLoad, next.NamedLoad), JoinChanges(s.Changes, next.Changes)
 	s.Disturbance |= next.Disturbance
 	s.ErrorLog = s.ErrorLog.Plus(next.ErrorLog)
 	s.Judgment = s.Judgment.Plus(next.Judgment)
@@ -408,15 +408,4 @@ func (m Meter) plus(o Meter) Meter { return Meter{m.Known || o.Known, m.Total + 
 
 func (q Quick) plus(o Quick) Quick {
 	return Quick{q.Known || o.Known, q.Count + o.Count, q.Sum + o.Sum, max(q.P99, o.P99)}
-}
-
-// ApplicationsUseTLS reports whether the applications in these steps use TLS, so that a statement fault
-// would not affect them. It ignores plaintext over Unix sockets and loopback, such as health checks. A
-// minority of remote plaintext clients, such as an exporter, does not change the result.
-func ApplicationsUseTLS(steps []Summary) bool {
-	all := Merge(steps, 0)
-	if all.Unread.Encrypted == 0 && all.Encrypted == 0 {
-		return false
-	}
-	return all.Encrypted >= all.RemotePlain || (state.Unread{Encrypted: all.Unread.Encrypted}).HidesErrors(all.Total.Calls)
 }

@@ -91,7 +91,7 @@ func suppliesBetween(old, now []state.Supply) []state.Supply {
 	for i, s := range now {
 		out[i].Used, out[i].Overflows = roundedUse(s), 0
 		if before, ok := findSupply(old, s.Kind, s.Name); ok {
-			out[i].Overflows = increase(s.Overflows, before.Overflows)
+			out[i].Overflows = Increase(s.Overflows, before.Overflows)
 		}
 	}
 	return out
@@ -113,8 +113,8 @@ func joinSupplies(earlier, next []state.Supply) []state.Supply {
 	return out
 }
 
-// holdersOf completes the server's holders with the digests of their sessions.
-func holdersOf(in *state.InstanceStatus) []state.Holder {
+// HoldersOf completes the server's holders with the digests of their sessions.
+func HoldersOf(in *state.InstanceStatus) []state.Holder {
 	if in.Active == nil {
 		return nil
 	}
@@ -136,7 +136,7 @@ func holdersOf(in *state.InstanceStatus) []state.Holder {
 
 // Appliers returns the threads that apply changes on a lagging replica. They have no client, so only the server lists them.
 func Appliers(in *state.InstanceStatus) (all []state.Session) {
-	for _, h := range holdersOf(in) {
+	for _, h := range HoldersOf(in) {
 		if h.Of == state.HeldApplier {
 			all = append(all, h.Session)
 		}

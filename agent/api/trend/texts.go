@@ -1,7 +1,6 @@
 package trend
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
@@ -33,8 +32,8 @@ func (s *Summary) DigestIDs(yield func(string) bool) {
 	}
 }
 
-// addTexts adds the texts of the counted and running digests.
-func (s *Sample) addTexts(texts map[string]string) {
+// AddTexts adds the texts of the counted and running digests.
+func (s *Sample) AddTexts(texts map[string]string) {
 	for i := range s.listed {
 		if d := &s.listed[i]; d.Text != "" {
 			texts[d.ID] = d.Text
@@ -52,49 +51,6 @@ func (s *Sample) addTexts(texts map[string]string) {
 			texts[r.Digest] = r.Text
 		}
 	}
-}
-
-// keepTexts keeps the texts of the fine steps, which the counters lose with a digest or with the server.
-func (r *ring) keepTexts(step *Summary, now *Sample) {
-	outdated := false
-	for id := range step.DigestIDs {
-		text := now.digest(id).Text
-		outdated = outdated || !state.IsSpecialDigest(id) && (r.texts[id] == "" || text != "" && text != r.texts[id])
-	}
-	if !outdated {
-		return
-	}
-	known, kept, steps := map[string]string{}, map[string]string{}, []Summary{*step}
-	if len(r.texts) > 2*max(r.keptTexts, StepDigests) {
-		maps.Copy(known, r.texts)
-		steps = appendUnpacked(nil, r.fine...)
-	} else {
-		maps.Copy(kept, r.texts)
-	}
-	now.addTexts(known)
-	for i := range steps {
-		for id := range steps[i].DigestIDs {
-			if text := known[id]; text != "" {
-				kept[id] = text
-			}
-		}
-	}
-	if len(steps) > 1 {
-		r.keptTexts = len(kept)
-	}
-	r.texts = kept
-}
-
-// WithoutTexts returns a copy of h that has no statement text.
-func (h History) WithoutTexts() History {
-	remove := func(string) string { return "" }
-	h.Texts, h.Points = nil, slices.Clone(h.Points)
-	for i := range h.Points {
-		h.Points[i].Sessions = h.Points[i].Sessions.MapTexts(remove)
-	}
-	h.Current.Sessions = h.Current.Sessions.MapTexts(remove)
-	h.Blocking = SessionSummary{Blocking: h.Blocking}.MapTexts(remove).Blocking
-	return h
 }
 
 // MapTexts returns a copy of s in which f has replaced each statement text. A Summary has no other texts.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 )
 
 // The binary logs are not listed, because SHOW BINARY LOGS takes the lock that a commit holds on a full disk.

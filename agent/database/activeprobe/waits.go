@@ -6,8 +6,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/system/panics"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 )
 
 // mongoOperations leaves the commands on the server, because they contain documents.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // Step is one thing to do about a finding. Stored incidents contain it, so an action keeps its name.
@@ -44,7 +44,7 @@ func (a Advice) Then(more Advice) Advice { return slices.Concat(a, more) }
 type Reader struct {
 	Engine state.Engine
 	ID     string
-	Owner  trend.Owner
+	Owner  trendbook.Owner
 	// Kubectl is true if the reader has no shell on the node.
 	Kubectl bool
 }

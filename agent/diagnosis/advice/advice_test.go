@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -37,15 +37,15 @@ func TestEveryActionIsWordedForItsReader(t *testing.T) {
 }
 
 func TestCommandsFitTheReaderAndTheOwner(t *testing.T) {
-	selected := trend.Owner{Pod: "db-0", Policy: "shop/db"}
-	managed := trend.Owner{Pod: "db-0", Policy: "shop/db", Kubelet: true}
+	selected := trendbook.Owner{Pod: "db-0", Policy: "shop/db"}
+	managed := trendbook.Owner{Pod: "db-0", Policy: "shop/db", Kubelet: true}
 	const resize = "kubectl mooring resize -n shop --policy db --pods db-0 --cpu 1500m"
 	for r, want := range map[Reader]string{
-		{ID: "db", Owner: selected}:         "mooringctl resize db --cpu 1500m.*mooringctl top",
-		{Owner: managed}:                    resize + ".*mooringctl top",
-		{Owner: selected, Kubectl: true}:    resize + ".*kubectl mooring top",
-		{Owner: trend.Owner{Kubelet: true}}: "the kubelet manages it",
-		{Kubectl: true}:                     "select the pod with a DatabasePolicy to resize it",
+		{ID: "db", Owner: selected}:             "mooringctl resize db --cpu 1500m.*mooringctl top",
+		{Owner: managed}:                        resize + ".*mooringctl top",
+		{Owner: selected, Kubectl: true}:        resize + ".*kubectl mooring top",
+		{Owner: trendbook.Owner{Kubelet: true}}: "the kubelet manages it",
+		{Kubectl: true}:                         "select the pod with a DatabasePolicy to resize it",
 	} {
 		assert.Regexp(t, "is intended, raise the limit: "+want, r.Next(LimitCaller.Then(RaiseCPU.With(1500))))
 	}

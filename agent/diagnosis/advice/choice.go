@@ -1,8 +1,8 @@
 package advice
 
 import (
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 )
 
 var waitAdvice = map[state.WaitClass]Advice{

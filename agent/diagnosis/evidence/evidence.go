@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // Log follows the steps of one instance in constant memory. The zero value is ready for use.
@@ -92,7 +93,7 @@ func (l *Log) At(now time.Time) state.Verdict {
 }
 
 // Present returns what a history shows about its end.
-func Present(h *trend.History, now time.Time) state.Verdict {
+func Present(h *trendbook.History, now time.Time) state.Verdict {
 	var l Log
 	for i := range h.Points {
 		l.Add(state.Engine(h.Engine), &h.Points[i])
@@ -110,7 +111,7 @@ func WithBaseline(v state.Verdict, kept *trend.Baseline, at time.Time) state.Ver
 }
 
 // Period returns what a history shows about a window. It judges only the steps that were not judged at the time.
-func Period(h *trend.History, from, to time.Time) state.Verdict {
+func Period(h *trendbook.History, from, to time.Time) state.Verdict {
 	var l Log
 	var sum period.Step
 	covered := from

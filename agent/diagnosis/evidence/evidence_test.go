@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -18,7 +19,7 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 type step = period.Step
 
 // extend adds steps of a server with a login and 100 calls a second.
-func extend(h *trend.History, length time.Duration, edit func(*step)) (end time.Time) {
+func extend(h *trendbook.History, length time.Duration, edit func(*step)) (end time.Time) {
 	end = noon
 	if n := len(h.Points); n > 0 {
 		end = h.Points[n-1].End()
@@ -94,7 +95,7 @@ func TestBasis(t *testing.T) {
 		}, "served"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := &trend.History{Engine: string(state.MySQL)}
+			h := &trendbook.History{Engine: string(state.MySQL)}
 			extend(h, 5*time.Minute, calm)
 			v := Present(h, extend(h, c.lasts, c.edit))
 			require.Equal(t, c.want, v.Basis)
@@ -131,11 +132,11 @@ func TestFailuresOfAQuietServer(t *testing.T) {
 		"clients behind a sidecar":      {refused(40, "127.0.0.6"), "failures"},
 		"a remote client":               {refused(1, "10.0.0.7"), "failures"},
 	} {
-		h := &trend.History{Engine: string(state.MySQL)}
+		h := &trendbook.History{Engine: string(state.MySQL)}
 		require.Equal(t, c.want, Present(h, extend(h, 2*time.Minute, both(left, c.edit))).Basis, name)
 	}
 
-	h := &trend.History{Engine: string(state.MySQL)}
+	h := &trendbook.History{Engine: string(state.MySQL)}
 	extend(h, 2*time.Minute, left)
 	extend(h, trend.Step, both(left, calls(1, 1)))
 	require.Equal(t, "failures", Present(h, extend(h, 2*trend.Step, left)).Basis, "the only call has failed")
@@ -144,14 +145,14 @@ func TestFailuresOfAQuietServer(t *testing.T) {
 }
 
 func TestClientsMayBeRefusedWithHostNetworking(t *testing.T) {
-	h := &trend.History{}
+	h := &trendbook.History{}
 	extend(h, 5*time.Minute, func(s *step) { s.Activity.Segments = 0 })
 	require.Equal(t, "fewer-calls", Present(h, extend(h, time.Minute, left)).Basis)
 }
 
 func TestMongoDBMembersCompressTheirMessages(t *testing.T) {
 	basis := func(edit func(*step)) string {
-		h := &trend.History{Engine: string(state.MongoDB)}
+		h := &trendbook.History{Engine: string(state.MongoDB)}
 		compressed := func(s *step) { s.Unread.Compressed = s.Total.Calls / 2 }
 		return Present(h, extend(h, 2*time.Minute, both(compressed, edit))).Basis
 	}
@@ -165,7 +166,7 @@ func TestMongoDBMembersCompressTheirMessages(t *testing.T) {
 }
 
 func TestEvidenceMustBeLongEnoughAndCurrent(t *testing.T) {
-	h := &trend.History{}
+	h := &trendbook.History{}
 	require.Equal(t, NoData, Present(h, noon))
 	require.Equal(t, tooEarly, Present(h, extend(h, 50*time.Second, calm)))
 	end := extend(h, trend.Step, calm)
@@ -175,7 +176,7 @@ func TestEvidenceMustBeLongEnoughAndCurrent(t *testing.T) {
 
 func TestAPeriodKeepsItsLastingDoubts(t *testing.T) {
 	for lasts, want := range map[time.Duration]string{20 * time.Second: "served", 30 * time.Second: "fewer-calls"} {
-		h := &trend.History{}
+		h := &trendbook.History{}
 		from := extend(h, 2*time.Minute, calm)
 		extend(h, lasts, silence)
 		to := extend(h, time.Minute, calm)
@@ -187,7 +188,7 @@ func TestAPeriodKeepsItsLastingDoubts(t *testing.T) {
 
 func TestAPeriodInWhichClientsStayedAwayIsUnknown(t *testing.T) {
 	for lasts, want := range map[time.Duration]string{20 * time.Second: state.VerdictHealthy, 30 * time.Second: state.VerdictUnknown} {
-		h := &trend.History{}
+		h := &trendbook.History{}
 		from := extend(h, 2*time.Minute, calm)
 		extend(h, lasts, left)
 		to := extend(h, time.Minute, calm)
@@ -199,7 +200,7 @@ func TestAPeriodInWhichClientsStayedAwayIsUnknown(t *testing.T) {
 func TestRandomArrivalsAreHealthyAllDay(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, perStep := range []float64{5, 100, 1e4} {
-		h := &trend.History{}
+		h := &trendbook.History{}
 		extend(h, 24*time.Hour, func(s *step) {
 			mean := perStep * (1 + 0.8*math.Sin(2*math.Pi*s.Start.Sub(noon).Hours()/24))
 			s.Total.Calls = uint64(max(0, mean+random.NormFloat64()*(math.Sqrt(mean)+0.05*mean)))
@@ -218,7 +219,7 @@ func TestRandomArrivalsAreHealthyAllDay(t *testing.T) {
 }
 
 func TestADropShowsSoonAfterTheLoadHasStarted(t *testing.T) {
-	h := &trend.History{}
+	h := &trendbook.History{}
 	var end time.Time
 	for _, calls := range []uint64{0, 0, 600, 1000, 1000, 1000, 1000, 940, 850, 850} {
 		end = extend(h, trend.Step, func(s *step) { s.Total.Calls = calls })

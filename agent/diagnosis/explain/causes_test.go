@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 )
 
 // calm is 20 minutes with 100 transactions a second, of which the last points have the changes.
-func calm(last int, changes ...func(*trend.Summary)) trend.History {
+func calm(last int, changes ...func(*trend.Summary)) trendbook.History {
 	h := history(0, nil)
 	h.Texts[another] = "the new statement"
 	for i := range h.Points {
@@ -103,7 +104,7 @@ func waiting(id, wait, application string) func(*trend.Summary) {
 	}
 }
 
-func warnings(h trend.History) []Finding {
+func warnings(h trendbook.History) []Finding {
 	return slices.DeleteFunc(Explain(h, Options{Now: now, Identify: true}).Findings, func(f Finding) bool { return f.Severity == Notice })
 }
 
@@ -117,7 +118,7 @@ var (
 func TestAnIncidentIsOneFindingWithItsCause(t *testing.T) {
 	idle := func(p *trend.Summary) { p.Total.Idle, p.Digests[0].Idle = 100*seconds, 99*seconds }
 	for name, c := range map[string]struct {
-		history    trend.History
+		history    trendbook.History
 		kind, says string
 	}{
 		"a report at the limit": {calm(6, newReport, atLimit, sentBy(another, "bi", 9)), KindHeavy, `new statement.*"bi".*effect: throttled`},
@@ -211,7 +212,7 @@ func TestNoWarningWithoutHarm(t *testing.T) {
 	}
 	periodic := calm(6, newReport)
 	newReport(&periodic.Points[10])
-	for name, h := range map[string]trend.History{
+	for name, h := range map[string]trendbook.History{
 		"a periodic report on spare CPUs": periodic,
 		"retransmissions to a dead peer":  calm(6, func(p *trend.Summary) { p.Activity.Retransmissions = 100 }),
 		"the usual load after a pause":    woken,
@@ -368,7 +369,7 @@ func TestALaterLockDoesNotExplainAnUnchangedWait(t *testing.T) {
 }
 
 func TestAdviceFitsTheEngine(t *testing.T) {
-	next := func(engine string, h trend.History) string { h.Engine = engine; return warnings(h)[0].Next }
+	next := func(engine string, h trendbook.History) string { h.Engine = engine; return warnings(h)[0].Next }
 	require.NotRegexp(t, "(?i)explain|plan", next("redis", calm(6, newReport, atLimit)))
 	require.Contains(t, next("mongodb", calm(6, newReport, atLimit)), "explain command")
 	require.Contains(t, next("mysql", calm(6, sleeping, reporting("row lock"))), "sys.innodb_lock_waits")

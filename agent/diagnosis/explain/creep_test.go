@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const day = 24 * time.Hour
@@ -27,13 +28,13 @@ type workloadAt func(time.Time) (rate float64, call state.TimeSplit)
 
 // generated is a history of coarse steps that keeps its baseline as the monitor does.
 type generated struct {
-	trend.History
+	trendbook.History
 	workload workloadAt
 	end      time.Time
 }
 
 func generate(w workloadAt, until time.Time) *generated {
-	g := &generated{History: trend.History{ID: "db", Engine: "postgresql"}, workload: w, end: saturday}
+	g := &generated{History: trendbook.History{ID: "db", Engine: "postgresql"}, workload: w, end: saturday}
 	g.extend(until)
 
 	return g
@@ -53,10 +54,10 @@ func (g *generated) extend(until time.Time) {
 		p.Digests = []trend.DigestSummary{{ID: orders, Operation: "update", Counts: p.Total}}
 
 		if g.end.Equal(g.end.Truncate(day)) {
-			g.Days = append(g.Days[max(0, len(g.Days)+1-trend.ProfileDays):], trend.Day{})
+			g.Days = append(g.Days[max(0, len(g.Days)+1-trendbook.ProfileDays):], trendbook.Day{})
 		}
 		g.Days[len(g.Days)-1].Add(&p)
-		g.Points = append(g.Points[max(0, len(g.Points)+1-int(trend.MemorySpan/length)):], p)
+		g.Points = append(g.Points[max(0, len(g.Points)+1-int(trendbook.MemorySpan/length)):], p)
 	}
 }
 

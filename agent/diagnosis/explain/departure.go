@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/ledger"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
-// Departure says whether the open findings depend on a baseline. The caller keeps that in trend.History.Baseline,
+// Departure says whether the open findings depend on a baseline. The caller keeps that in trendbook.History.Baseline,
 // because the problem would otherwise become usual.
 type Departure struct {
 	// Onset is the start of an open warning or critical finding that only a comparison shows, or zero.
@@ -61,7 +61,7 @@ func mostDelayed(c *period.Comparison) string {
 
 // FollowsSchemaChange reports whether the schema or a plan has changed so recently that a slowdown which hardly adds any
 // load may still become a finding.
-func FollowsSchemaChange(h *trend.History, now time.Time) bool {
+func FollowsSchemaChange(h *trendbook.History, now time.Time) bool {
 	for i := len(h.Points) - 1; i >= 0 && now.Sub(h.Points[i].End()) < threshold.EventAge.Time(); i-- {
 		if period.ChangesPlans(&h.Points[i]) {
 			return true

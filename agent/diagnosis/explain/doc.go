@@ -2,7 +2,7 @@
 // first, each with evidence and a next step. The page also lists which metrics were checked and which
 // were unavailable.
 //
-// The diagnosis is a pure function of a trend.History and the current time. It has four parts, in internal:
+// The diagnosis is a pure function of a trendbook.History and the current time. It has four parts, in internal:
 //
 //   - period finds what is usual, the time that the usual statements have lost, and the harm of a loss.
 //   - symptom has the detectors. Each says what its symptom costs, and which resources it holds.

@@ -11,10 +11,11 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // encrypted is like calm, but no request is read.
-func encrypted(engine state.Engine, changes ...func(*trend.Summary)) trend.History {
+func encrypted(engine state.Engine, changes ...func(*trend.Summary)) trendbook.History {
 	h := calm(6, changes...)
 	h.Engine = string(engine)
 	for i := range h.Points {
@@ -45,7 +46,7 @@ func TestUnreadSleepAloneIsNoWarning(t *testing.T) {
 	for i := range routine.Points {
 		countedByServer(state.CodeRollback, 1000)(&routine.Points[i])
 	}
-	for name, h := range map[string]trend.History{
+	for name, h := range map[string]trendbook.History{
 		"Redis workers":              encrypted(state.Redis, polling, busyThread, unanswered),
 		"Redis workers without jobs": encrypted(state.Redis, standstill, unanswered),
 		"change streams":             encrypted(state.MongoDB, polling),
@@ -62,7 +63,7 @@ func TestIncidentsInsideUnreadTLS(t *testing.T) {
 		p.Running = []state.RunningStatement{{Digest: state.DigestTLS, Age: time.Minute}}
 		p.Sessions.Unread = &state.Session{State: state.SessionRunning, Age: time.Minute, Text: "query shop.orders"}
 	}
-	for says, h := range map[string]trend.History{
+	for says, h := range map[string]trendbook.History{
 		"probably on a lock":      encrypted(state.PostgreSQL, standstill, unanswered),
 		"fail or are rolled back": encrypted(state.PostgreSQL, countedByServer(state.CodeRollback, 2000)),
 		"most of them 1461":       encrypted(state.MySQL, countedByServer("1461", 2000)),

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/evidence"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
@@ -127,7 +127,7 @@ const MaxInterruption = period.MaxInterruption
 const DefaultSince = 5 * time.Minute
 
 // Explain analyzes a history and returns its findings.
-func Explain(h trend.History, o Options) Page {
+func Explain(h trendbook.History, o Options) Page {
 	if o.Since <= 0 {
 		o.Since = DefaultSince
 	}

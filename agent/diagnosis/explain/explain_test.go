@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 var now = time.Date(2026, 11, 25, 12, 0, 0, 0, time.UTC)
@@ -57,9 +58,9 @@ func digest(id string, calls uint64, busy time.Duration, before int) trend.Diges
 
 // history is twenty healthy minutes of which the last so many points are
 // spoilt.
-func history(last int, spoil func(*trend.Summary)) trend.History {
+func history(last int, spoil func(*trend.Summary)) trendbook.History {
 	const n = 120
-	h := trend.History{ID: "shop/orders-0/pg", Name: "orders", Engine: "postgresql", Texts: map[string]string{"aaaaaaaaaaaaaaaa": "SELECT * FROM orders WHERE id = ?"}}
+	h := trendbook.History{ID: "shop/orders-0/pg", Name: "orders", Engine: "postgresql", Texts: map[string]string{"aaaaaaaaaaaaaaaa": "SELECT * FROM orders WHERE id = ?"}}
 	for i := range n {
 		p := healthy(i, n)
 		if i >= n-last {
@@ -70,7 +71,7 @@ func history(last int, spoil func(*trend.Summary)) trend.History {
 	return h
 }
 
-func page(h trend.History) Page { return Explain(h, Options{Now: now, Since: DefaultSince}) }
+func page(h trendbook.History) Page { return Explain(h, Options{Now: now, Since: DefaultSince}) }
 
 func kinds(p Page) []string {
 	out := []string{}
@@ -353,7 +354,7 @@ func TestSuggestedCommandsAreValid(t *testing.T) {
 		p.Limits.MemoryInUse, p.OOMKills = 8<<30-1<<20, 1
 		p.Waits[trend.Throttled].Total = 12 * time.Second
 	}
-	next := func(o trend.Owner) []string {
+	next := func(o trendbook.Owner) []string {
 		h := history(6, short)
 		h.Owner = o
 		var out []string
@@ -363,10 +364,10 @@ func TestSuggestedCommandsAreValid(t *testing.T) {
 		require.Len(t, out, 2)
 		return out
 	}
-	for _, n := range next(trend.Owner{}) {
+	for _, n := range next(trendbook.Owner{}) {
 		require.Contains(t, n, ": mooringctl resize shop/orders-0/pg --")
 	}
-	pod := trend.Owner{Namespace: "shop", Pod: "orders-0", Policy: "shop/orders", Kubelet: true}
+	pod := trendbook.Owner{Namespace: "shop", Pod: "orders-0", Policy: "shop/orders", Kubelet: true}
 	for _, n := range next(pod) {
 		require.Contains(t, n, "kubectl mooring resize -n shop --policy orders --pods orders-0 --")
 		require.NotContains(t, n, "mooringctl resize")
@@ -390,10 +391,10 @@ func TestGapEndsAFindingsDuration(t *testing.T) {
 }
 
 func TestEmptyHistoryIsReported(t *testing.T) {
-	p := page(trend.History{ID: "x"})
+	p := page(trendbook.History{ID: "x"})
 	require.Contains(t, p.Verdict(), "unknown: the agent has no current measurements")
 	require.Contains(t, p.NotMeasured[0], "no data")
-	p = page(trend.History{ID: "x", Points: []trend.Summary{{Start: now.Add(-2 * time.Minute), Length: step}}})
+	p = page(trendbook.History{ID: "x", Points: []trend.Summary{{Start: now.Add(-2 * time.Minute), Length: step}}})
 	require.Empty(t, p.Findings)
 	require.Len(t, p.NotMeasured, 13)
 }
@@ -408,9 +409,9 @@ func TestEachThresholdHasAReason(t *testing.T) {
 }
 
 // anyHistory is what no instance does: any figures, overlaps, zero lengths.
-func anyHistory() *rapid.Generator[trend.History] {
-	return rapid.Custom(func(t *rapid.T) trend.History {
-		h := trend.History{ID: "x", Engine: rapid.SampledFrom([]string{"", "redis", "mysql", "mariadb"}).Draw(t, "engine")}
+func anyHistory() *rapid.Generator[trendbook.History] {
+	return rapid.Custom(func(t *rapid.T) trendbook.History {
+		h := trendbook.History{ID: "x", Engine: rapid.SampledFrom([]string{"", "redis", "mysql", "mariadb"}).Draw(t, "engine")}
 		for range rapid.IntRange(0, 40).Draw(t, "points") {
 			p := trend.Summary{Start: now.Add(time.Duration(rapid.Int64Range(-int64(10*time.Minute), int64(time.Minute)).Draw(t, "start")))}
 			p.Length = time.Duration(rapid.SampledFrom([]int64{0, 1, int64(step), int64(step), int64(step), -5, 1 << 62}).Draw(t, "length"))
@@ -430,7 +431,7 @@ func anyHistory() *rapid.Generator[trend.History] {
 			p.Limits = trend.Limits{Known: true, MemoryBytes: rapid.Int64().Draw(t, "limit"), MemoryInUse: rapid.Int64().Draw(t, "use"), CPUMillicores: rapid.Int64().Draw(t, "milli"), LocalKnown: true, LocalShare: rapid.Float64().Draw(t, "local")}
 			p.SeenBytes, p.SocketBytes = count.Draw(t, "seen"), count.Draw(t, "socket")
 			p.Lost = trend.Losses{Known: true, Uncounted: count.Draw(t, "uncounted"), Partial: count.Draw(t, "partial")}
-			h.Owner = trend.Owner{Namespace: "n", Pod: rapid.SampledFrom([]string{"", "p"}).Draw(t, "pod"), Policy: rapid.SampledFrom([]string{"", "n/p", "/"}).Draw(t, "policy"), Kubelet: known.Draw(t, "kubelet")}
+			h.Owner = trendbook.Owner{Namespace: "n", Pod: rapid.SampledFrom([]string{"", "p"}).Draw(t, "pod"), Policy: rapid.SampledFrom([]string{"", "n/p", "/"}).Draw(t, "policy"), Kubelet: known.Draw(t, "kubelet")}
 			p.OOMKills, p.Restarts = rapid.Int64Range(-1, 2).Draw(t, "oom"), rapid.IntRange(0, 1).Draw(t, "restarts")
 			p.Replication = trend.Replication{Known: known.Draw(t, "repl"), Delay: figure("delay"), Bytes: count.Draw(t, "bytes"), Stopped: known.Draw(t, "stopped")}
 			for _, id := range []string{"a", "b", "tls", "other", "unsampled"} {

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/ledger"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
@@ -31,7 +31,7 @@ func findingsOf(v *period.View, reader advice.Reader) (all []Finding, departure 
 	rules := v.History.Rules.List()
 	ruled := func(s *symptom.Symptom) Severity {
 		who := state.Session{User: s.Session.User, Application: s.Session.Application, Digest: s.Digest}
-		return ruleSeverities[trend.SeverityFor(rules, s.Kind, who)]
+		return ruleSeverities[trendbook.SeverityFor(rules, s.Kind, who)]
 	}
 	var symptoms []*symptom.Symptom
 	texts := map[*symptom.Symptom]*wording.Text{}

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // These tests check that a page shows what the agent knows, and nothing that it guesses.
@@ -67,7 +68,7 @@ func TestALaggingReplicaShowsItsApplier(t *testing.T) {
 	works := func(p *trend.Summary) { p.CPU.Total += step }
 	scans := func(p *trend.Summary) { p.Activity.RowsRead = 1e7 }
 	applies := holding(state.HeldApplier, state.HolderSession)
-	for want, h := range map[string]trend.History{
+	for want, h := range map[string]trendbook.History{
 		"because its applier is busy and examines 1000000 rows per second.*primary key": minute(lagging, works, scans),
 		"because its applier is busy .*oldest thread.*do not limit it":                  minute(lagging, works, applies),
 		"while the replica is busy outside statements .*uses 1.* cores":                 minute(lagging, works),
@@ -104,7 +105,7 @@ func TestNoNoticeIsCalledHarmlessBesideHarmWithoutACause(t *testing.T) {
 func TestACostlierShardWithUnreadRequestsGetsAdviceAboutItsWork(t *testing.T) {
 	judge := func(engine state.Engine, own []Finding) Finding {
 		var copies []ShardCopy
-		var histories []*trend.History
+		var histories []*trendbook.History
 		for _, w := range []shardWork{scanWork, evenWork} {
 			h, end := shardHistory(engine, w, w, w)
 			for i := range h.Points {

@@ -11,11 +11,12 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // throttledFor returns three days in which a lookup takes 0.2 ms, until a CPU limit adds a wait to it.
-func throttledFor(age, wait time.Duration) trend.History {
-	h := trend.History{ID: "db", Engine: "postgresql"}
+func throttledFor(age, wait time.Duration) trendbook.History {
+	h := trendbook.History{ID: "db", Engine: "postgresql"}
 	for ago := 72 * time.Hour; ago > 0; {
 		p := trend.Summary{Start: now.Add(-ago), Length: 5 * time.Minute, Statements: true}
 		if ago <= 10*time.Minute {
@@ -33,10 +34,10 @@ func throttledFor(age, wait time.Duration) trend.History {
 		p.Digests = []trend.DigestSummary{{ID: orders, Counts: p.Total}}
 
 		if n := len(h.Days); n == 0 || h.Days[n-1].From.Day() != p.Start.Day() {
-			h.Days = append(h.Days, trend.Day{})
+			h.Days = append(h.Days, trendbook.Day{})
 		}
 		h.Days[len(h.Days)-1].Add(&p)
-		if ago <= trend.MemorySpan {
+		if ago <= trendbook.MemorySpan {
 			h.Points = append(h.Points, p)
 		}
 		ago -= p.Length

@@ -10,22 +10,22 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
 // These are the numbers of lines of evidence that matter more than the plans, and than the server's statistics.
 const planAfter, statisticsAfter = 2, 3
 
-func readerOf(h *trend.History, o Options) advice.Reader {
+func readerOf(h *trendbook.History, o Options) advice.Reader {
 	return advice.Reader{Engine: state.Engine(h.Engine), ID: h.ID, Owner: h.Owner, Kubectl: o.Kubectl}
 }
 
 func (f *Finding) advise(r advice.Reader, a advice.Advice) { f.Advice, f.Next = a, r.Next(a) }
 
 // Reword words the advice of a stored finding for its reader. One that was stored without advice keeps its text.
-func (f *Finding) Reword(x trend.Identity, kubectl bool) {
+func (f *Finding) Reword(x trendbook.Identity, kubectl bool) {
 	r := advice.Reader{Engine: state.Engine(x.Engine), ID: x.ID, Owner: x.Owner, Kubectl: kubectl}
 	if !f.Until.IsZero() {
 		f.advise(r, f.Advice.AfterEnd())

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -21,7 +21,7 @@ func TestEveryFieldOfAFindingIsSent(t *testing.T) {
 func TestStoredAdviceIsWordedForItsReader(t *testing.T) {
 	read := func(stored string, kubectl bool) (f Finding) {
 		require.NoError(t, json.Unmarshal([]byte(stored), &f))
-		f.Reword(trend.Identity{}, kubectl)
+		f.Reword(trendbook.Identity{}, kubectl)
 		return f
 	}
 	const typed = `{"Next": "text", "Advice": [{"Action": "check-running"}]}`

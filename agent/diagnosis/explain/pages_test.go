@@ -11,13 +11,14 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
-func unreadBy(engine state.Engine, n uint64) trend.History {
+func unreadBy(engine state.Engine, n uint64) trendbook.History {
 	return on(engine, always(func(p *trend.Summary) { p.Unread.Encrypted, p.Sessions.Unreadable = n, 2 }))
 }
 
-func replicating(r trend.Replication) trend.History {
+func replicating(r trend.Replication) trendbook.History {
 	return always(func(p *trend.Summary) { p.Replication = r })
 }
 
@@ -29,7 +30,7 @@ func TestCoverageOfAPage(t *testing.T) {
 	bare := always(func(p *trend.Summary) { *p = trend.Summary{Start: p.Start, Length: p.Length} })
 	gaps := always(func(p *trend.Summary) { p.Length -= 2 * seconds })
 	for _, c := range []struct {
-		history     trend.History
+		history     trendbook.History
 		says, omits string
 	}{
 		{always(), `100/s, mean 3 ms.*0 TCP`, `pool|logins|server counters|running|gap|estimated|at least|session\w* with`},
@@ -73,7 +74,7 @@ func TestCoverageOfAPage(t *testing.T) {
 
 func TestNamesAppearOnlyOnRequest(t *testing.T) {
 	standby := func(p *trend.Summary) { p.Sessions.Standby = "analyst" }
-	for i, h := range []trend.History{
+	for i, h := range []trendbook.History{
 		minute(slowCommits, standby),
 		minute(dearer, sentBy(orders, "analyst", 9)),
 		minute(bloating, openTransaction),

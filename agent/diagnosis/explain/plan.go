@@ -3,13 +3,13 @@ package explain
 import (
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // AddPlan gives a finding the evidence from its statement's plans, and the DDL of a missing index if that is not "".
 // It replaces the result of an earlier call.
-func (f *Finding) AddPlan(h *trend.History, kubectl bool, lines []string, ddl string) {
+func (f *Finding) AddPlan(h *trendbook.History, kubectl bool, lines []string, ddl string) {
 	steps := slices.DeleteFunc(slices.Clone(f.Advice), func(s advice.Step) bool {
 		return s.Action == advice.CreateIndex[0].Action || s.Action == advice.SeePlan[0].Action
 	})

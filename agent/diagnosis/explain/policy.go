@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
@@ -24,7 +24,7 @@ func Adjust(findings []Finding, rules state.FindingRules) []Finding {
 }
 
 func (f *Finding) adjust(rules []state.FindingRule) {
-	name := trend.SeverityFor(rules, f.Kind, state.Session{User: f.User, Application: f.Application, Digest: f.Digest})
+	name := trendbook.SeverityFor(rules, f.Kind, state.Session{User: f.User, Application: f.Application, Digest: f.Digest})
 	severity, silenced := ruleSeverities[name], name == state.Silenced
 	if severity == 0 || severity == f.Severity && silenced == f.Silenced {
 		return

@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/supply"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 func TestARuleAppliesOnlyToItsSubject(t *testing.T) {
@@ -75,7 +76,7 @@ func TestASilencedSessionHidesNoOther(t *testing.T) {
 			in.Sessions.Access = append(in.Sessions.Access, state.AccessEvent{Kind: state.AccessDrop, Session: s, Last: now, Count: 1})
 		},
 	} {
-		book, in := trend.NewBook(), state.InstanceStatus{Sessions: &state.Sessions{}}
+		book, in := trendbook.NewBook(), state.InstanceStatus{Sessions: &state.Sessions{}}
 		in.Declared = &state.Declared{
 			FindingRules: state.NewFindingRules(state.FindingRule{Kind: kind, User: "cron", Severity: state.Silenced}),
 		}

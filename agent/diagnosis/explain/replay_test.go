@@ -8,12 +8,13 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // replay returns the page at a time after the agent's start. The server has 1,000 lookups a second of 0.2 ms, which never
 // slow down. other gives the calls per second and the CPU time per call of one more statement.
 func replay(at time.Duration, other func(time.Duration) (rate float64, cost time.Duration)) Page {
-	h := trend.History{ID: "db", Engine: "postgresql"}
+	h := trendbook.History{ID: "db", Engine: "postgresql"}
 	var calls uint64
 	var busy time.Duration
 	for t := time.Duration(0); t < at; {
@@ -92,7 +93,7 @@ func TestNightly(t *testing.T) {
 // a quarter of a second, half a minute earlier. Right: the statement comes first in both.
 func TestEarlierBlip(t *testing.T) {
 	for _, blip := range []bool{false, true} {
-		h := trend.History{ID: "db", Engine: "postgresql"}
+		h := trendbook.History{ID: "db", Engine: "postgresql"}
 		for i := range 20 {
 			p := trend.Summary{Start: now.Add(time.Duration(i-20) * trend.Step), Length: trend.Step, Statements: true}
 			p.Limits, p.Waits[trend.Throttled].Known = trend.Limits{Known: true, CPUMillicores: 250}, true

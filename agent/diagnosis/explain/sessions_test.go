@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 var privateSession = state.Session{
@@ -18,8 +19,8 @@ var privateSession = state.Session{
 }
 
 // sessionHistory passes one snapshot per second through a book, starting at now.
-func sessionHistory(t *testing.T, length time.Duration, at func(time.Duration) state.Sessions) trend.History {
-	b := trend.NewBook()
+func sessionHistory(t *testing.T, length time.Duration, at func(time.Duration) state.Sessions) trendbook.History {
+	b := trendbook.NewBook()
 	for d := time.Duration(0); d <= length; d += time.Second {
 		in := state.InstanceStatus{Statements: &state.Statements{}, Sessions: new(at(d))}
 		b.Add(&state.Snapshot{Time: now.Add(d), Instances: []state.InstanceStatus{in}})
@@ -30,7 +31,7 @@ func sessionHistory(t *testing.T, length time.Duration, at func(time.Duration) s
 }
 
 // onlyFinding also checks that names appear only on request, and never in the title.
-func onlyFinding(t *testing.T, h trend.History, at time.Duration) Finding {
+func onlyFinding(t *testing.T, h trendbook.History, at time.Duration) Finding {
 	require.NotRegexp(t, "private|4711", fmt.Sprint(Explain(h, Options{Now: now.Add(at)})))
 	all := Explain(h, Options{Now: now.Add(at), Identify: true}).Findings
 	require.Len(t, all, 1)

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/diagnosis/wording"
 )
 
@@ -35,7 +36,7 @@ var saturation = []string{KindThrottled, KindQueue, KindIO, KindBacklog, KindCal
 
 // WithPeers adds a slow or hot shard to a page that ends now. c may be nil. noticed is when the controller first
 // reported a difference.
-func (p Page) WithPeers(h *trend.History, c *agentpb.ShardComparison, noticed time.Time) Page {
+func (p Page) WithPeers(h *trendbook.History, c *agentpb.ShardComparison, noticed time.Time) Page {
 	if !wellFormed(c.GetMedian()) {
 		return p
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // shardWork is a step with one statement. Times are microseconds per call.
@@ -27,8 +28,8 @@ var (
 	scanWork    = shardWork{rate: 50, cpu: 12000, wait: 20000}
 )
 
-func shardHistory(engine state.Engine, steps ...shardWork) (*trend.History, time.Time) {
-	h, end := &trend.History{Name: "db-0", Engine: string(engine), Texts: map[string]string{"d": "select ?"}}, shardsStart
+func shardHistory(engine state.Engine, steps ...shardWork) (*trendbook.History, time.Time) {
+	h, end := &trendbook.History{Name: "db-0", Engine: string(engine), Texts: map[string]string{"d": "select ?"}}, shardsStart
 	for _, w := range steps {
 		calls := w.rate * uint64(trend.Step.Seconds())
 		each := time.Duration(calls) * time.Microsecond

@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // change modifies a step of the calm history.
@@ -26,10 +27,10 @@ type split = state.TimeSplit
 const ms = time.Millisecond
 
 // minute is the calm history, with changes in its last minute.
-func minute(changes ...change) trend.History { return calm(6, changes...) }
+func minute(changes ...change) trendbook.History { return calm(6, changes...) }
 
 // always is the calm history, with changes in every step.
-func always(changes ...change) trend.History { return calm(120, changes...) }
+func always(changes ...change) trendbook.History { return calm(120, changes...) }
 
 // ago applies changes to the steps that started between two numbers of steps ago.
 func ago(from, to time.Duration, changes ...change) change {
@@ -45,7 +46,7 @@ func ago(from, to time.Duration, changes ...change) change {
 func before(changes ...change) change { return ago(120, 7, changes...) }
 func during(changes ...change) change { return ago(6, 1, changes...) }
 
-func on(e state.Engine, h trend.History) trend.History {
+func on(e state.Engine, h trendbook.History) trendbook.History {
 	h.Engine = string(e)
 	return h
 }
@@ -184,7 +185,7 @@ var (
 // expected results are model-labelled.
 type situation struct {
 	name    string
-	history trend.History
+	history trendbook.History
 	want    string
 }
 
@@ -746,7 +747,7 @@ func edges() []situation {
 	}
 	young := always(silent)
 	young.Points = young.Points[110:]
-	hours := func(h trend.History) trend.History {
+	hours := func(h trendbook.History) trendbook.History {
 		for i := range h.Points {
 			h.Points[i].Start, h.Points[i].Length = now.Add(time.Duration(i-120)*4*step), 4*step
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const (
@@ -29,7 +30,7 @@ func spend(p *trend.Summary, id string, calls uint64, t state.TimeSplit) {
 
 // contended is two minutes on a node that is always short of CPUs and has no I/O counters. The fault
 // affects the last 40 seconds.
-func contended(fault func(*trend.Summary)) trend.History {
+func contended(fault func(*trend.Summary)) trendbook.History {
 	h := history(0, nil)
 	h.Points = h.Points[len(h.Points)-12:]
 	for i := range h.Points {

@@ -7,13 +7,14 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // MaxPause is how long a baseline is kept without a finding, if the clients pause before their statements are fast again.
 const MaxPause = 24 * time.Hour
 
 // Baselines keeps what was usual before each incident until the measurements return to it, or the policy accepts the
-// new level. It is by trend.Identity.Key, and safe for concurrent use.
+// new level. It is by trendbook.Identity.Key, and safe for concurrent use.
 type Baselines struct {
 	mu    sync.Mutex
 	byKey map[string]*keptBaseline
@@ -54,7 +55,7 @@ func (b *Baselines) keep(key string, baseline *trend.Baseline, now time.Time) {
 }
 
 // update takes the result of a diagnosis of h.
-func (b *Baselines) update(h *trend.History, d explain.Departure, now time.Time) {
+func (b *Baselines) update(h *trendbook.History, d explain.Departure, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	k := b.byKey[h.Key]
@@ -75,7 +76,7 @@ func (b *Baselines) update(h *trend.History, d explain.Departure, now time.Time)
 
 // isNeeded is true shortly after a finding, and while a new primary's own steps include those of a replica.
 func (k *keptBaseline) isNeeded(now time.Time) bool {
-	return now.Sub(k.needed) < endDelay || k.Inherited && now.Sub(k.Onset) < trend.MemorySpan
+	return now.Sub(k.needed) < endDelay || k.Inherited && now.Sub(k.Onset) < trendbook.MemorySpan
 }
 
 func (b *Baselines) expire(now time.Time) {

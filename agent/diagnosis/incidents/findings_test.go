@@ -10,6 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // node has one instance, and records each change of its findings.
@@ -21,7 +22,7 @@ type node struct {
 }
 
 func newNode() *node {
-	n := &node{Monitor: NewMonitor(trend.NewBook()), now: time.Unix(1e9, 0)}
+	n := &node{Monitor: NewMonitor(trendbook.NewBook()), now: time.Unix(1e9, 0)}
 	n.in.ID, n.in.Resources.CPUMillicores = "shop/orders-0/pg", 1000
 	return n
 }
@@ -117,7 +118,7 @@ func TestAnIncidentKeepsItsFirstMeasuredStatistics(t *testing.T) {
 	for _, line := range []string{"unknown", "a scan", "after the fix"} {
 		n.Statistics = func(string, state.Engine, string) ([]string, bool) { return []string{line}, line != "unknown" }
 		e = e.observe(found, func() []explain.Finding { return found }, n.now)
-		n.recordStatistics(e, &trend.History{}, n.now)
+		n.recordStatistics(e, &trendbook.History{}, n.now)
 	}
 	require.Equal(t, []string{"server statistics: a scan"}, e[0].Message().GetEvidence())
 	require.Equal(t, e[0].Statistics, e[0].WithoutTexts().Statistics)

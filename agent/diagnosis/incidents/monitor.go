@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // minHistory is how long explain needs for a baseline. Until then, the absence of findings means nothing.
@@ -26,7 +27,7 @@ type Monitor struct {
 	Baselines  Baselines
 	Templates  Templates
 
-	trends   *trend.Book
+	trends   *trendbook.Book
 	updated  time.Time
 	trackers map[string]*tracker
 	// schedules and evidence are by ID, like trackers, and interruptions by key.
@@ -36,12 +37,12 @@ type Monitor struct {
 	// earlier has the last finding of each kind from before an interruption, by key.
 	earlier sync.Map
 	latest  atomic.Pointer[map[string]*state.Diagnosis]
-	// incidents is by trend.Identity.Key.
+	// incidents is by trendbook.Identity.Key.
 	incidents atomic.Pointer[map[string]episodes]
 }
 
 // NewMonitor returns a Monitor without findings.
-func NewMonitor(trends *trend.Book) *Monitor {
+func NewMonitor(trends *trendbook.Book) *Monitor {
 	m := &Monitor{trends: trends, trackers: map[string]*tracker{}}
 	m.incidents.Store(&map[string]episodes{})
 	return m
@@ -74,7 +75,7 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 		if t == nil {
 			t = newTracker()
 		}
-		kept := m.Baselines.Of(trend.KeyOf(&in.Instance))
+		kept := m.Baselines.Of(trendbook.KeyOf(&in.Instance))
 		schedules[in.ID], m.trackers[in.ID], evidence[in.ID] = s, t, m.evidenceOf(in, kept, now)
 		conclusive := true
 		compared := m.Peers.comparisonOf(in.ID, snap.Time).latest != nil || kept != nil
@@ -84,7 +85,7 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 		}
 		if conclusive || !t.empty() {
 			latest[in.ID] = t.diagnosis(explain.WithBaseline(evidence[in.ID].At(now), kept, now))
-			m.addEarlier(latest[in.ID], trend.KeyOf(&in.Instance), t.rules, now)
+			m.addEarlier(latest[in.ID], trendbook.KeyOf(&in.Instance), t.rules, now)
 		}
 	}
 	m.schedules, m.evidence = schedules, evidence
@@ -110,7 +111,7 @@ func (m *Monitor) diagnose(
 	h.Owner.Kubelet = h.Owner.Kubelet || h.Owner.Policy != "" // incidents are read with kubectl
 	h.Baseline = m.Baselines.Of(h.Key)
 	now, withPeers := at.Round(0), m.Peers.Judge(in.ID, at)
-	diagnose := func(h trend.History) explain.Page {
+	diagnose := func(h trendbook.History) explain.Page {
 		page := explain.Explain(h, explain.Options{Now: now, Identify: true}).WithAnonymousNeighbors(in.Isolation)
 		return withPeers(page, &h).WithOutgrown(outgrown).WithRules(h.Rules)
 	}
@@ -131,7 +132,7 @@ func (m *Monitor) diagnose(
 	return isConclusive(&page)
 }
 
-// Incidents returns the incidents of the last hour for a trend.Identity.Key. The result is read-only.
+// Incidents returns the incidents of the last hour for a trendbook.Identity.Key. The result is read-only.
 func (m *Monitor) Incidents(key string) []Incident { return (*m.incidents.Load())[key] }
 
 // Report adds the latest findings to a snapshot.

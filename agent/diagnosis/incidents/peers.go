@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // comparisonLifetime outlasts a change of the controllers' leader.
@@ -50,7 +50,9 @@ func (p *Peers) comparisonOf(id string, now time.Time) comparison {
 
 // Judge returns a function that adds a slow or hot shard to the current pages of an instance. A later Set does not
 // affect it, so the pages with and without statement texts have the same findings.
-func (p *Peers) Judge(id string, now time.Time) func(explain.Page, *trend.History) explain.Page {
+func (p *Peers) Judge(id string, now time.Time) func(explain.Page, *trendbook.History) explain.Page {
 	c := p.comparisonOf(id, now)
-	return func(page explain.Page, h *trend.History) explain.Page { return page.WithPeers(h, c.latest, c.first) }
+	return func(page explain.Page, h *trendbook.History) explain.Page {
+		return page.WithPeers(h, c.latest, c.first)
+	}
 }

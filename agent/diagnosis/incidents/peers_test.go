@@ -10,10 +10,11 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 func TestAComparisonEndsWithoutTheController(t *testing.T) {
-	h, now := &trend.History{}, time.Now()
+	h, now := &trendbook.History{}, time.Now()
 	for age := time.Minute; age > 0; age -= trend.Step {
 		h.Points = append(h.Points,
 			trend.Summary{Start: now.Add(-age), Length: trend.Step, Statements: true, Total: trend.Counts{Calls: 9000}})

@@ -6,14 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 func TestAnIncidentKeepsItsPlansUnlessTextsAreHidden(t *testing.T) {
 	now, lines, ddl := time.Now(), []string{"plan before: Index Scan"}, "CREATE INDEX ON t (a);"
 	m := &Monitor{Plans: func(string, string, time.Time) ([]string, string) { return lines, ddl }}
-	h := &trend.History{ID: "db"}
+	h := &trendbook.History{ID: "db"}
 	all := episodes{
 		{Finding: explain.Finding{Kind: explain.KindSlowDigest, Digest: "d"}, Seen: now},
 		{Finding: explain.Finding{Kind: explain.KindLock, Digest: "d"}, Seen: now},
@@ -23,7 +23,7 @@ func TestAnIncidentKeepsItsPlansUnlessTextsAreHidden(t *testing.T) {
 	m.recordPlans(all, h, now)
 
 	require.Equal(t, []string{"plan before: Index Scan"}, all[0].Message().GetEvidence())
-	all[0].Reword(trend.Identity{Owner: trend.Owner{Namespace: "shop", Pod: "db-0"}}, true)
+	all[0].Reword(trendbook.Identity{Owner: trendbook.Owner{Namespace: "shop", Pod: "db-0"}}, true)
 	require.Equal(t, "review and run CREATE INDEX ON t (a); see its plans with kubectl mooring query-plan -n shop db-0 d", all[0].Next)
 	hidden := all[0].WithoutTexts()
 	require.NotRegexp(t, "(?i)index", hidden.Message().String())

@@ -10,6 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // MaxInterruption is the longest time without an agent after which an incident can continue.
@@ -37,7 +38,7 @@ func (in Incident) CanContinueAt(first time.Time) bool {
 
 // Resume takes the previous agent's incidents of the last Retention. One that was active continues if the first
 // measurements show its problem again.
-func (m *Monitor) Resume(x trend.Identity, recent []Incident) {
+func (m *Monitor) Resume(x trendbook.Identity, recent []Incident) {
 	var active []Incident
 	ended := map[string]state.Finding{}
 	for _, in := range recent {

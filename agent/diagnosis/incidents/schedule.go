@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // baselineLifetime is the longest time between two diagnoses. Only drifts and forecasts depend on it.
@@ -21,7 +21,7 @@ type schedule struct {
 }
 
 // due reports whether a diagnosis could have another result than the previous one, which had no warning.
-func (s *schedule) due(trends *trend.Book, in *state.InstanceStatus, now time.Time) bool {
+func (s *schedule) due(trends *trendbook.Book, in *state.InstanceStatus, now time.Time) bool {
 	if s.baseline == nil {
 		return true
 	}
@@ -46,7 +46,7 @@ func (s *schedule) outdated(now time.Time) bool {
 }
 
 // diagnosed takes the result of a diagnosis.
-func (s *schedule) diagnosed(h *trend.History, page *explain.Page, now time.Time) {
+func (s *schedule) diagnosed(h *trendbook.History, page *explain.Page, now time.Time) {
 	switch last := &h.Points[len(h.Points)-1]; {
 	case !isConclusive(page) || slices.ContainsFunc(page.Findings, matters) || explain.FollowsSchemaChange(h, now):
 		s.baseline = nil

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/resources/recording"
 )
 
@@ -45,8 +46,8 @@ func TestSkippingCalmStepsDelaysNoFinding(t *testing.T) {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
 			ticks, err := recording.Read[recording.Tick](file)
 			require.NoError(t, err)
-			var intervals trend.Intervals
-			book := trend.NewBook()
+			var intervals trendbook.Intervals
+			book := trendbook.NewBook()
 			skipping, eager := NewMonitor(book), NewMonitor(book)
 			for i := range ticks {
 				snap := &ticks[i].Snapshot

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // Statistics is active.Prober.Statistics.
@@ -26,7 +26,7 @@ type statistics struct {
 	measured bool
 }
 
-func (m *Monitor) statisticsOf(f *explain.Finding, h *trend.History) statistics {
+func (m *Monitor) statisticsOf(f *explain.Finding, h *trendbook.History) statistics {
 	s := statistics{digest: f.Digest}
 	if m.Statistics != nil && f.Digest != "" && f.Until.IsZero() && !slices.Contains(notAboutCost, f.Kind) {
 		s.lines, s.measured = m.Statistics(h.ID, state.Engine(h.Engine), h.Texts[f.Digest])
@@ -41,14 +41,14 @@ func (s statistics) addTo(f *explain.Finding) {
 }
 
 // AddStatistics adds the server's statistics to the ongoing findings about a statement.
-func (m *Monitor) AddStatistics(findings []explain.Finding, h *trend.History) {
+func (m *Monitor) AddStatistics(findings []explain.Finding, h *trendbook.History) {
 	for i := range findings {
 		m.statisticsOf(&findings[i], h).addTo(&findings[i])
 	}
 }
 
 // recordStatistics keeps an incident's first measurement, because a later one can include calls after the fix.
-func (m *Monitor) recordStatistics(e episodes, h *trend.History, now time.Time) {
+func (m *Monitor) recordStatistics(e episodes, h *trendbook.History, now time.Time) {
 	for i := range e {
 		in := &e[i]
 		if !in.Seen.Equal(now) {

@@ -7,6 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // keptBaseline is a trend.Baseline, prepared like the steps of a view.
@@ -60,7 +61,7 @@ func (k *keptBaseline) wasPrompt(id string) bool {
 }
 
 // history returns h with the kept steps in place of its earlier ones, to tell which statements are new.
-func (k *keptBaseline) history(h *trend.History) *trend.History {
+func (k *keptBaseline) history(h *trendbook.History) *trendbook.History {
 	joined := *h
 	end := k.steps[len(k.steps)-1].End()
 	later := slices.DeleteFunc(slices.Clone(h.Points), func(s Step) bool { return s.Start.Before(end) })

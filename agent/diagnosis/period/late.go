@@ -8,6 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // TransactionControl is the operation of COMMIT and similar statements.
@@ -203,7 +204,7 @@ func ChangesPlans(s *Step) bool { return slices.ContainsFunc(s.Changes, changesP
 
 // startsWithNewPlans requires the change to be in the first step of the run, or just before. It takes effect immediately.
 func (c *Comparison) startsWithNewPlans() bool {
-	return slices.ContainsFunc(c.Events(), func(e state.Change) bool { return changesPlans(e) && c.Since.Sub(e.Time) < trend.MinStep })
+	return slices.ContainsFunc(c.Events(), func(e state.Change) bool { return changesPlans(e) && c.Since.Sub(e.Time) < trendbook.MinStep })
 }
 
 // findLateRun returns the latest run in which the usual statements lose time, or nil, and the clock that shows it.

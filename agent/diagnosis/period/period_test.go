@@ -9,9 +9,10 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 var end = time.Unix(1e9, 0)
@@ -20,7 +21,7 @@ const second = time.Second
 
 // viewOf has one step for each character, with 100 calls a second. A digit is the step's number of deadlocks.
 func viewOf(pattern string, change func(i int, s *Step)) *View {
-	h := &trend.History{Engine: string(state.MySQL)}
+	h := &trendbook.History{Engine: string(state.MySQL)}
 	for i, c := range pattern {
 		s := Step{Start: end.Add(time.Duration(i-len(pattern)) * trend.Step), Length: trend.Step, Statements: true}
 		s.Total.Calls, s.Activity.Deadlocks = 1000, uint64(max(0, c-'0'))

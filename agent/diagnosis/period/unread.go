@@ -5,10 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // These minimums keep a single error from being multiplied.
@@ -102,7 +103,7 @@ func (v *View) addWithheldRollbacks() {
 	if v.Engine.Wire() != state.WirePostgreSQL {
 		return
 	}
-	for i, n := range trend.WithheldRollbacks(v.Steps) {
+	for i, n := range trendbook.WithheldRollbacks(v.Steps) {
 		v.Steps[i].Reported.Count = n
 	}
 }

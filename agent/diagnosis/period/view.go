@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/supply"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // Step is one point of a history, or several merged ones.
@@ -16,7 +17,7 @@ type Step = trend.Summary
 
 // View is a history without deliberate waits, and a window of it.
 type View struct {
-	History *trend.History
+	History *trendbook.History
 	Engine  state.Engine
 	Steps   []Step
 	// Current and Blocking are as in the history.
@@ -46,7 +47,7 @@ type View struct {
 }
 
 // NewView returns nil if the window has no steps.
-func NewView(h *trend.History, from, to time.Time) *View {
+func NewView(h *trendbook.History, from, to time.Time) *View {
 	v := &View{History: h, Engine: state.Engine(h.Engine), Current: h.Current, Blocking: h.Blocking, From: from, To: to}
 	v.Steps = make([]Step, 0, len(h.Points)+1)
 	for i := range h.Points {

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
 )
 

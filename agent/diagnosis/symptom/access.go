@@ -8,6 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // accessHold is how long a symptom stays active after its last event, so that a single event can alert.
@@ -39,7 +40,7 @@ func FindAccess(v *period.View) (found []*Access) {
 		if !ok {
 			continue
 		}
-		s.Subject = trend.SeverityFor(v.History.Rules.List(), s.Kind, e.Session)
+		s.Subject = trendbook.SeverityFor(v.History.Rules.List(), s.Kind, e.Session)
 		if s.Subject != "" {
 			s.blame(e.Session)
 		}

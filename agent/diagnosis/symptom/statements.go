@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/advice"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // Slower is a usual statement that spends longer on a CPU.
@@ -44,7 +44,7 @@ func FindSlower(v *period.View) *Slower {
 // Drift is a statement whose cost has grown too slowly for a slowdown to show it.
 type Drift struct {
 	Symptom
-	Change trend.Drift
+	Change trendbook.Drift
 }
 
 // FindDrift finds the largest Drift.

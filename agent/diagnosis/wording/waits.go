@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
 )

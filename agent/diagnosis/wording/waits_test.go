@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/symptom"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 func TestOnlyAWaitingStatementIsNamedAsTheVictim(t *testing.T) {
@@ -32,7 +33,7 @@ func TestOnlyAWaitingStatementIsNamedAsTheVictim(t *testing.T) {
 			now.Digests = []trend.DigestSummary{{ID: c.digest, Counts: trend.Counts{Calls: 100, Busy: c.time.Total(), Time: c.time}}}
 			s := &symptom.Sleeping{Reason: symptom.ForStandby, Template: &state.Template{}}
 			s.Comparison = &period.Comparison{Now: now, Before: &period.Step{}}
-			text := NewText(&period.View{History: &trend.History{}})
+			text := NewText(&period.View{History: &trendbook.History{}})
 
 			Sleeping(text, s)
 

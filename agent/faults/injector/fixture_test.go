@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/faults/exhaust"
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/host"
@@ -82,7 +82,7 @@ func (f *fixture) agentIn(t testing.TB, stateDir string) *testAgent {
 }
 
 func (a *testAgent) attach(prober *activeprobe.Prober) {
-	a.inspector, a.load.Logins = NewInspector(a.host, a.load, a.commands, prober, trend.NewBook()), prober
+	a.inspector, a.load.Logins = NewInspector(a.host, a.load, a.commands, prober, trendbook.NewBook()), prober
 	a.faults.Attach(a.inspector, prober)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
@@ -36,7 +37,7 @@ func leased(t *testing.T, f *fixture) (*testAgent, *nothing) {
 	t.Helper()
 	a := f.agent(t)
 	h := &nothing{}
-	a.faults.executor = change.NewExecutor(map[change.Class]change.Handler{change.IO: h}, a.journal)
+	a.faults.executor = executor.New(map[change.Class]change.Handler{change.IO: h}, a.journal)
 	begun := time.Now()
 	a.clock = func() time.Duration { return time.Hour + time.Since(begun) }
 	return a, h

@@ -9,6 +9,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/discovery"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
@@ -94,7 +95,7 @@ type Manager struct {
 	log       *slog.Logger
 	prober    Prober
 
-	executor *change.Executor
+	executor *executor.Executor
 
 	// mu guards the following fields and the faults, and serializes their start and end.
 	mu     tableLock
@@ -110,10 +111,10 @@ type Manager struct {
 
 // NewManager returns a Manager. Its faults cannot change a file while the executor of settings changes it.
 // Call Recover next, and Attach before the first Start.
-func NewManager(h *host.Host, snapshots *snapshot.Store, handlers *Handlers, j change.Journal, settings *change.Executor, log *slog.Logger) *Manager {
+func NewManager(h *host.Host, snapshots *snapshot.Store, handlers *Handlers, j executor.Journal, settings *executor.Executor, log *slog.Logger) *Manager {
 	ma := &Manager{
 		host: h, snapshots: snapshots, handlers: handlers, log: log,
-		executor: change.NewExecutor(handlers.byClass, j, settings), faults: map[string]*activeFault{},
+		executor: executor.New(handlers.byClass, j, settings), faults: map[string]*activeFault{},
 	}
 	ma.mu.describe = ma.describeTable
 	return ma

@@ -5,12 +5,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 )
 
 func TestTheTickDoesNotWaitForAFaultThatWaitsForTheDisk(t *testing.T) {
-	ma := NewManager(nil, nil, &Handlers{}, nil, change.NewExecutor(nil, nil), nil)
+	ma := NewManager(nil, nil, &Handlers{}, nil, executor.New(nil, nil), nil)
 	fault := state.Fault{UID: "earlier", Phase: state.FaultStuck}
 
 	ma.mu.Lock()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/keeper"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/node/serverconfig"
@@ -278,7 +279,7 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 	defer cancel()
 	if err := ma.executor.Apply(ctx, f.op, f.lasts()); err != nil {
 		err = fmt.Errorf("start %s on %q: %w", f.Kind, f.Instance, reject.Conflict(err))
-		if errors.Is(err, change.ErrOpen) {
+		if errors.Is(err, executor.ErrOpen) {
 			// The fault might be partly active. Keep the watchdog and retry the rollback.
 			f.Phase, f.Err = state.FaultStuck, err.Error()
 			ma.faults[uid] = f

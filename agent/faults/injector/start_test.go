@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/chaos"
 )
@@ -30,7 +31,7 @@ func TestTwoAgentsDoNotBreakOneInstance(t *testing.T) {
 	first, _ := leased(t, f)
 	second := f.agentIn(t, t.TempDir())
 	done := &nothing{}
-	second.faults.executor = change.NewExecutor(map[change.Class]change.Handler{change.IO: done}, second.journal)
+	second.faults.executor = executor.New(map[change.Class]change.Handler{change.IO: done}, second.journal)
 	second.tick(t.Context())
 
 	start := func(a *testAgent, uid, instance, operations string, o Options) error {

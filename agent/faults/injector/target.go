@@ -11,8 +11,8 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/faults/exhaust"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
@@ -31,13 +31,13 @@ type Logins interface {
 type Inspector struct {
 	host     *host.Host
 	commands *Commands
-	trends   *trend.Book
+	trends   *trendbook.Book
 	load     *exhaust.Handler
 	logins   Logins
 }
 
 // NewInspector returns an Inspector.
-func NewInspector(h *host.Host, loads *exhaust.Handler, commands *Commands, logins Logins, trends *trend.Book) *Inspector {
+func NewInspector(h *host.Host, loads *exhaust.Handler, commands *Commands, logins Logins, trends *trendbook.Book) *Inspector {
 	return &Inspector{host: h, load: loads, commands: commands, logins: logins, trends: trends}
 }
 
@@ -139,7 +139,7 @@ func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Ch
 
 // usesTLS reports whether an instance's application traffic of the last ten minutes was encrypted.
 func (ins *Inspector) usesTLS(id string) bool {
-	return trend.ApplicationsUseTLS(ins.trends.Since(id, time.Time{}))
+	return trendbook.ApplicationsUseTLS(ins.trends.Since(id, time.Time{}))
 }
 
 // oldestProcess returns the oldest process in a cgroup tree, or 0 if there is none. In a pod, that is the

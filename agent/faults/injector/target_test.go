@@ -9,6 +9,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/chaos"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
@@ -40,7 +41,7 @@ func TestTheSandboxIsFoundAmongProcessesOfTheSameAge(t *testing.T) {
 
 func TestLocalPlaintextDoesNotHideEncryptedApplicationTraffic(t *testing.T) {
 	sealed := func(each func(n uint64) state.Statements) bool {
-		a := &Inspector{trends: trend.NewBook()}
+		a := &Inspector{trends: trendbook.NewBook()}
 		at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 		for n := range uint64(2 * trend.Step / time.Second) {
 			s := each(n)

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 )
 
@@ -63,7 +63,7 @@ func Unopened(err error) error {
 
 // Conflict explains an error caused by another operation on the same target. It returns other errors unchanged.
 func Conflict(err error) error {
-	var held *change.HeldError
+	var held *executor.HeldError
 	if !errors.As(err, &held) {
 		return err
 	}

@@ -7,13 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 func TestMonitor(t *testing.T) {
 	var m Monitor
 	var volumes Volumes
-	var intervals trend.Intervals
+	var intervals trendbook.Intervals
 	var in state.InstanceStatus
 	in.ID, in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes = "db", 1000, 1<<30
 	now := time.Now()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/keeper"
 	"github.com/mooring-dev/mooring/agent/resources/neighbor"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
@@ -35,7 +36,7 @@ type activeCap struct {
 type capper struct {
 	node     *node
 	files    cgroup.Files
-	executor *change.Executor
+	executor *executor.Executor
 	log      *slog.Logger
 	active   map[neighbor.Key]*activeCap
 	// instances maps the keys of active to the IDs of the capped databases.

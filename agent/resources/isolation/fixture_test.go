@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/discovery"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/journal"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
@@ -29,7 +30,7 @@ type fixture struct {
 	files   cgroup.Files
 	journal *journal.Journal
 	// faults shares its claims with the Manager.
-	faults *change.Executor
+	faults *executor.Executor
 
 	rules    state.IsolationRules
 	declared []state.Declared
@@ -49,7 +50,7 @@ func newFixture(t testing.TB, h *host.Host, files cgroup.Files, pod string) *fix
 	t.Cleanup(func() { require.NoError(t, j.Close()) })
 	f := &fixture{
 		t: t, host: h, files: files, journal: j, users: map[state.Device]string{}, units: map[string]uint64{},
-		faults:   change.NewExecutor(map[change.Class]change.Handler{change.File: files}, j),
+		faults:   executor.New(map[change.Class]change.Handler{change.File: files}, j),
 		rules:    state.IsolationRules{NodePool: "pool", Grades: map[string]state.Grade{"db": state.GradeCore}},
 		declared: []state.Declared{{PodUID: "db", Cluster: "db"}},
 		snap: state.Snapshot{Instances: []state.InstanceStatus{{

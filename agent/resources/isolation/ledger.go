@@ -16,6 +16,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/units"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/resources/neighbor"
@@ -58,7 +59,7 @@ type saved struct {
 type ledger struct {
 	saved
 	host      *host.Host
-	executor  *change.Executor
+	executor  *executor.Executor
 	systemd   Systemd
 	kubelet   *kubelet.Monitor
 	conflicts map[string]*writer.Conflict

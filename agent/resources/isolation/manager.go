@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/node/discovery"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/resources/neighbor"
@@ -51,9 +52,9 @@ type Config struct {
 	Host    *host.Host
 	Log     *slog.Logger
 	Files   cgroup.Files
-	Journal change.Journal
+	Journal executor.Journal
 	// Executor is any executor of the node. Its operations and the Manager's exclude each other per file.
-	Executor *change.Executor
+	Executor *executor.Executor
 	Policy   Policy
 	Faults   writer.Faults
 	Volumes  Volumes
@@ -97,8 +98,8 @@ type neighborsResult struct {
 // New loads the state file. Journal recovery, which ends the previous agent's caps, must have run.
 func New(c Config) *Manager {
 	c.Files.Yield = true
-	executor := func() *change.Executor {
-		return change.NewExecutor(map[change.Class]change.Handler{change.File: c.Files}, c.Journal, c.Executor)
+	executor := func() *executor.Executor {
+		return executor.New(map[change.Class]change.Handler{change.File: c.Files}, c.Journal, c.Executor)
 	}
 	l := &ledger{
 		host: c.Host, executor: executor(), systemd: c.Systemd, kubelet: c.Kubelet,

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/resources/neighbor"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/bpf/kernel"
@@ -276,7 +276,7 @@ func TestFaultsAndResizesDisturbAPodForAWhile(t *testing.T) {
 	} {
 		f := onFakeNode(t, t.TempDir())
 		f.apply()
-		var intervals trend.Intervals
+		var intervals trendbook.Intervals
 		disturbedAfter := func(d time.Duration) bool {
 			f.snap.Time = f.snap.Time.Add(d)
 			intervals.Report(&f.snap)

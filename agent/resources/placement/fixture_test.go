@@ -13,17 +13,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/collect"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/journal"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/policy"
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 	"github.com/mooring-dev/mooring/agent/system/cri"
 	"github.com/mooring-dev/mooring/agent/system/pages"
@@ -35,7 +35,7 @@ import (
 type fixture struct {
 	fakenode.Node
 	// journal replaces the journal on disk.
-	journal change.Journal
+	journal executor.Journal
 }
 
 func newFixture(t testing.TB) *fixture { return &fixture{Node: *fakenode.NewNode(t)} }
@@ -57,9 +57,9 @@ type testAgent struct {
 	writer    *writer.Writer
 	runtime   *cri.Runtime
 	policy    *policy.Store
-	profiles  *capacity.Profiles
-	capacity  *capacity.Ledger
-	trends    *trend.Book
+	profiles  *admission.Profiles
+	capacity  *admission.Ledger
+	trends    *trendbook.Book
 	discovery *collect.Discovery
 	resources *collect.Resources
 	usage     *collect.Usage
@@ -96,16 +96,16 @@ func (f *fixture) agentOn(t testing.TB, h *host.Host, cfg testConfig, log *slog.
 	require.NoError(t, err)
 	a := &testAgent{
 		cfg: cfg, capabilities: fakenode.Capabilities(), faults: fakenode.Faults{}, resizes: resizes{},
-		host: h, journal: j, snapshots: snapshot.NewStore(), kubelet: kubelet.NewMonitor(h, nil, log), trends: trend.NewBook(),
-		writer:    writer.New(h, cmp.Or[change.Journal](f.journal, j), f.Files, log),
+		host: h, journal: j, snapshots: snapshot.NewStore(), kubelet: kubelet.NewMonitor(h, nil, log), trends: trendbook.NewBook(),
+		writer:    writer.New(h, cmp.Or[executor.Journal](f.journal, j), f.Files, log),
 		runtime:   cri.New(cri.Auto, fakenode.RuntimeSocket, filepath.Join(h.ProcRoot(), "1/root"), log),
-		profiles:  capacity.OpenProfiles(cfg.StateDir, log),
+		profiles:  admission.OpenProfiles(cfg.StateDir, log),
 		discovery: collect.NewDiscovery(f, cfg.Discover, log),
 		usage:     collect.NewUsage(h, cfg.Discover),
 	}
 	a.policy = policy.Open(h, nil, &a.cfg.Pool, log)
 	store := OpenStore(h, a.kubelet, a.writer, a.runtime, a.profiles, log)
-	a.capacity = capacity.NewLedger(capacity.Config{
+	a.capacity = admission.NewLedger(admission.Config{
 		Host: h, Snapshots: a.snapshots, Writer: a.writer, Policy: a.policy, Profiles: a.profiles, Placements: store, Log: log,
 	})
 	a.Manager = New(Config{

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -22,7 +23,7 @@ type attended struct {
 }
 
 func newAttended() *attended {
-	return &attended{a: &reporter{migrations: newMigrations(newAssignments()), trends: trend.NewBook()}, in: state.Instance{ID: "orders", Cgroup: state.Cgroup{ID: 7}}, took: map[int]uint64{}}
+	return &attended{a: &reporter{migrations: newMigrations(newAssignments()), trends: trendbook.NewBook()}, in: state.Instance{ID: "orders", Cgroup: state.Cgroup{ID: 7}}, took: map[int]uint64{}}
 }
 
 // goes on for some time, in which statements take about 2 to the power of exponent seconds.

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 	"github.com/mooring-dev/mooring/agent/system/cri"
 	"github.com/mooring-dev/mooring/agent/system/pages"
@@ -41,12 +41,12 @@ type Config struct {
 	RuntimeSync *writer.RuntimeSync
 	Watcher     *writer.Watcher
 	Policy      Policy
-	Capacity    *capacity.Ledger
-	Profiles    *capacity.Profiles
+	Capacity    *admission.Ledger
+	Profiles    *admission.Profiles
 	Faults      Faults
 	Log         *slog.Logger
 	Runtime     *cri.Runtime
-	Trends      *trend.Book
+	Trends      *trendbook.Book
 	Resizes     Resizes
 }
 
@@ -121,16 +121,16 @@ func (m *Manager) Interrupt() { m.placer.migrations.end(errStopping) }
 // Close cancels all memory migrations and waits for them. Close the writer first, so that no new one starts.
 func (m *Manager) Close() { m.placer.migrations.close() }
 
-// Store holds the saved placement state. It is separate from Manager because capacity.Ledger reads it.
+// Store holds the saved placement state. It is separate from Manager because admission.Ledger reads it.
 type Store struct {
 	assignments *assignments
 	pins        *pinStore
 	moves       *moveLog
-	profiles    *capacity.Profiles
+	profiles    *admission.Profiles
 }
 
 // OpenStore loads the pins and the last move.
-func OpenStore(h *host.Host, k *kubelet.Monitor, w *writer.Writer, runtime *cri.Runtime, profiles *capacity.Profiles, log *slog.Logger) *Store {
+func OpenStore(h *host.Host, k *kubelet.Monitor, w *writer.Writer, runtime *cri.Runtime, profiles *admission.Profiles, log *slog.Logger) *Store {
 	st := &Store{assignments: newAssignments(), moves: &moveLog{host: h, writer: w, log: log}, profiles: profiles}
 	st.pins = &pinStore{host: h, kubelet: k, writer: w, runtime: runtime, assignments: st.assignments, log: log}
 	st.moves.load()

@@ -17,7 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/reject"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -26,8 +26,8 @@ type planner struct {
 	host        *host.Host
 	kubelet     *kubelet.Monitor
 	policy      Policy
-	capacity    *capacity.Ledger
-	profiles    *capacity.Profiles
+	capacity    *admission.Ledger
+	profiles    *admission.Profiles
 	estimator   *estimator
 	scheduler   *scheduler
 	assignments *assignments

@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/reject"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/profile"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 )
@@ -20,8 +20,8 @@ type rebalancer struct {
 	host        *host.Host
 	writer      *writer.Writer
 	policy      Policy
-	capacity    *capacity.Ledger
-	profiles    *capacity.Profiles
+	capacity    *admission.Ledger
+	profiles    *admission.Profiles
 	faults      Faults
 	moves       *moveLog
 	assignments *assignments

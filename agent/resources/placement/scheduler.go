@@ -7,7 +7,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/reject"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -15,7 +15,7 @@ import (
 type scheduler struct {
 	host        *host.Host
 	policy      Policy
-	capacity    *capacity.Ledger
+	capacity    *admission.Ledger
 	cpus        *cpuAllocator
 	assignments *assignments
 	migrator    *migrator

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
 	"github.com/mooring-dev/mooring/numa"
@@ -22,7 +22,7 @@ type reporter struct {
 	assignments *assignments
 	migrations  *migrations
 	tracker     *tracker
-	trends      *trend.Book
+	trends      *trendbook.Book
 }
 
 // Describe sets the placement fields of an instance whose cgroup has just been read.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/agent/system/cri"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakecgroup"
@@ -90,7 +90,7 @@ func (n *crowdedNode) later() {
 
 // admit asks for growth as the controller does.
 func (n *crowdedNode) admit(name string, mib int64) error {
-	_, err := n.capacity.Reserve(name, cgroup.Size{MemoryBytes: new(mib << 20)}, time.Minute, capacity.ReserveOptions{Grows: true})
+	_, err := n.capacity.Reserve(name, cgroup.Size{MemoryBytes: new(mib << 20)}, time.Minute, admission.ReserveOptions{Grows: true})
 	return err
 }
 

@@ -11,18 +11,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/change"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/node/collect"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/journal"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/policy"
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/statements/digest"
@@ -35,7 +35,7 @@ import (
 type fixture struct {
 	fakenode.Node
 	// journal replaces the journal on disk.
-	journal change.Journal
+	journal executor.Journal
 }
 
 func newFixture(t testing.TB) *fixture { return &fixture{Node: *fakenode.NewNode(t)} }
@@ -51,7 +51,7 @@ type testAgent struct {
 	// The following fields replace what the Manager would get from the node.
 	clock    func() time.Duration
 	fit      func(ctx context.Context, ref string, want Fit, o FitOptions) (*Fitting, error)
-	measured func(id string, since, until time.Time) []guard.Measured
+	measured func(id string, since, until time.Time) []measure.Measured
 	digests  *digest.Table
 
 	host      *host.Host
@@ -59,7 +59,7 @@ type testAgent struct {
 	snapshots *snapshot.Store
 	kubelet   *kubelet.Monitor
 	writer    *writer.Writer
-	capacity  *capacity.Ledger
+	capacity  *admission.Ledger
 	discovery *collect.Discovery
 	resources *collect.Resources
 
@@ -95,7 +95,7 @@ func (f *fixture) agent(t testing.TB) *testAgent {
 		api = f.API
 	}
 	a.host, a.kubelet = h, kubelet.NewMonitor(h, api, log)
-	a.writer = writer.New(h, cmp.Or[change.Journal](f.journal, j), f.Files, log)
+	a.writer = writer.New(h, cmp.Or[executor.Journal](f.journal, j), f.Files, log)
 	records, err := j.Records()
 	require.NoError(t, err)
 	var interrupted [][]byte
@@ -104,8 +104,8 @@ func (f *fixture) agent(t testing.TB) *testAgent {
 	}
 	require.NoError(t, a.writer.Recover(interrupted))
 
-	runtime, profiles := cri.New(cri.Off, "", f.Root, log), capacity.OpenProfiles(dir, log)
-	a.capacity = capacity.NewLedger(capacity.Config{
+	runtime, profiles := cri.New(cri.Off, "", f.Root, log), admission.OpenProfiles(dir, log)
+	a.capacity = admission.NewLedger(admission.Config{
 		Host: h, Snapshots: a.snapshots, Writer: a.writer, Policy: policy.Open(h, nil, &a.cfg.Pool, log), Profiles: profiles,
 		Placements: fakenode.NoPlacements{}, Log: log,
 	})
@@ -128,7 +128,7 @@ func (a *testAgent) Digests() *digest.Table    { return a.digests }
 
 func (a *testAgent) Backups(string) ([]session.Backup, bool) { return a.backups, a.backups != nil }
 
-func (a *testAgent) Measured(id string, since, until time.Time) []guard.Measured {
+func (a *testAgent) Measured(id string, since, until time.Time) []measure.Measured {
 	return a.measured(id, since, until)
 }
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 	"github.com/mooring-dev/mooring/agent/node/discovery"
@@ -14,7 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/serverconfig"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 	"github.com/mooring-dev/mooring/agent/statements/digest"
 	"github.com/mooring-dev/mooring/agent/statements/session"
@@ -43,7 +43,7 @@ type Statements interface {
 
 // History provides the measurements that guards are checked against.
 type History interface {
-	Measured(instance string, since, until time.Time) []guard.Measured
+	Measured(instance string, since, until time.Time) []measure.Measured
 }
 
 // Systemd stores the limits of services. service.Handler implements it.
@@ -59,8 +59,8 @@ type Config struct {
 	Writer      *writer.Writer
 	RuntimeSync *writer.RuntimeSync
 	Watcher     *writer.Watcher
-	Capacity    *capacity.Ledger
-	Profiles    *capacity.Profiles
+	Capacity    *admission.Ledger
+	Profiles    *admission.Profiles
 	Statements  Statements
 	Faults      Faults
 	Log         *slog.Logger

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 )
 
@@ -94,21 +95,21 @@ func TestAnAbortedResizeTakesNoMorePageCache(t *testing.T) {
 
 func TestMemoryShrinkRollsBackOnSlowdown(t *testing.T) {
 	for name, suffers := range map[string]struct {
-		figure guard.Figure
+		figure measure.Figure
 		is     float64
 		says   string
 	}{
-		"it waits for memory": {guard.Waiting + "memory", 0.3, "memoryStall 30% for 30s (limit: 10%)"},
-		"its statements do":   {guard.P99, 0.05, "p99 50ms for"},
+		"it waits for memory": {measure.Waiting + "memory", 0.3, "memoryStall 30% for 30s (limit: 10%)"},
+		"its statements do":   {measure.P99, 0.05, "p99 50ms for"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCarried(t)
 			began := c.now
-			c.a.measured = func(id string, since, until time.Time) []guard.Measured {
+			c.a.measured = func(id string, since, until time.Time) []measure.Measured {
 				steps := c.measured(id, since, until)
 				for i := range steps {
 					f := steps[i].Figures
-					f[guard.Rate], f[guard.P99], f[guard.Waiting+"memory"] = 100, 0.01, 0
+					f[measure.Rate], f[measure.P99], f[measure.Waiting+"memory"] = 100, 0.01, 0
 					if steps[i].Start.After(began.Add(time.Minute)) {
 						f[suffers.figure] = suffers.is
 					}

@@ -10,7 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/agent/system/cri"
@@ -49,7 +49,7 @@ type resizer struct {
 	kubelet     *kubelet.Monitor
 	writer      *writer.Writer
 	runtimeSync *writer.RuntimeSync
-	capacity    *capacity.Ledger
+	capacity    *admission.Ledger
 	faults      Faults
 	servers     *serverInspector
 	sizes       *sizeStore
@@ -132,7 +132,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	if c := want.CPUMillicores; c != nil && *c != in.Resources.CPUMillicores && rz.writer.Units().Manages(&in.Instance) {
 		want.CPUMillicores = new(cgroup.RoundCPU(*c))
 	}
-	growth := capacity.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack, Unlimited: o.saved}
+	growth := admission.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack, Unlimited: o.saved}
 	if err := rz.capacity.CheckGrowth(snap, in, want, growth); err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 )
@@ -43,7 +43,7 @@ type startSizer struct {
 	snapshots *snapshot.Store
 	kubelet   *kubelet.Monitor
 	writer    *writer.Writer
-	capacity  *capacity.Ledger
+	capacity  *admission.Ledger
 	sizes     *sizeStore
 	log       *slog.Logger
 	pods      func() []discovery.Running
@@ -87,7 +87,7 @@ func (st *startSizer) prepare(ctx context.Context, id string, want StartSize, o 
 	if s := st.sizes.of(&in.Instance); s != nil {
 		out.Resources = state.Resources{CPUMillicores: value(s.CPUMillicores), MemoryLimitBytes: value(s.MemoryBytes)}
 	}
-	growth := capacity.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack}
+	growth := admission.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack}
 	if err := st.capacity.CheckStart(snap, in, want.To, growth); err != nil || o.DryRun {
 		return out, err
 	}

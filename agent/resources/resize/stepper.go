@@ -16,7 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 )
 
@@ -39,8 +39,8 @@ type stepper struct {
 	host       *host.Host
 	snapshots  *snapshot.Store
 	kubelet    *kubelet.Monitor
-	capacity   *capacity.Ledger
-	profiles   *capacity.Profiles
+	capacity   *admission.Ledger
+	profiles   *admission.Profiles
 	faults     Faults
 	resizer    *resizer
 	fitter     preparer
@@ -150,14 +150,14 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 // reserveForRollback reserves the capacity that a rollback would need.
 func (sp *stepper) reserveForRollback(r *Operation) {
 	room := r.Was
-	if r.NoCPU { // without a limit, its peak CPU usage counted; see capacity.Ledger.Member
+	if r.NoCPU { // without a limit, its peak CPU usage counted; see admission.Ledger.Member
 		room.CPUMillicores = new(max(10, sp.profiles.Book().CPUPeak(r.Instance)))
 	}
 	if r.NoMemory { // without a limit, its memory in use counted, which any new limit covers
 		room.MemoryBytes = nil
 	}
 	if less(r.Asked.Size.CPUMillicores, room.CPUMillicores) || less(r.Asked.Size.MemoryBytes, room.MemoryBytes) {
-		_, _ = sp.capacity.Reserve(r.Instance, room, rollbackReservation, capacity.ReserveOptions{}) // the instance already had this size on this node
+		_, _ = sp.capacity.Reserve(r.Instance, room, rollbackReservation, admission.ReserveOptions{}) // the instance already had this size on this node
 	}
 }
 
@@ -334,6 +334,6 @@ func (sp *stepper) finish(r *Operation, how crdtypes.ResizeState, message string
 	r.Percent = r.percent(r.Ended)
 	sp.operations.count(state.ResizeEnd{Phase: string(how)}, r.Ended.Sub(r.Began))
 	sp.operations.trySave(r)
-	_, _ = sp.capacity.Reserve(r.Instance, cgroup.Size{}, 0, capacity.ReserveOptions{}) // if the instance is gone, the reservation expires
+	_, _ = sp.capacity.Reserve(r.Instance, cgroup.Size{}, 0, admission.ReserveOptions{}) // if the instance is gone, the reservation expires
 	sp.log.Info("resize finished", "component", "agent", "uid", r.UID, "instance", r.Instance, "phase", string(how), "reason", message)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/node/host"
@@ -116,13 +116,13 @@ func (c *carried) cpu() int64 {
 	return quota / 100
 }
 
-func (c *carried) measured(_ string, since, until time.Time) (steps []guard.Measured) {
+func (c *carried) measured(_ string, since, until time.Time) (steps []measure.Measured) {
 	held := 0.0
 	if c.cpu() < c.needs {
 		held = 0.4
 	}
 	for at := since; !at.Add(10 * time.Second).After(until); at = at.Add(10 * time.Second) {
-		steps = append(steps, guard.Measured{Start: at, Step: guard.Step{Seconds: 10, Figures: guard.Figures{guard.Waiting + "throttled": held}}})
+		steps = append(steps, measure.Measured{Start: at, Step: measure.Step{Seconds: 10, Figures: measure.Figures{measure.Waiting + "throttled": held}}})
 	}
 	return steps
 }
@@ -354,11 +354,11 @@ func TestTheStepInWhichAFaultEndedTakesNothingBack(t *testing.T) {
 	require.EqualValues(t, 400, c.cpu())
 	over := c.now.Add(5 * time.Second)
 	c.a.faults["f1"] = &state.Fault{UID: "f1", Kind: "freeze", Instance: "/db/orders", Phase: state.FaultEnded, Ended: over}
-	c.a.measured = func(id string, since, until time.Time) []guard.Measured {
+	c.a.measured = func(id string, since, until time.Time) []measure.Measured {
 		steps := c.measured(id, since, until)
 		for i := range steps {
 			if steps[i].Start.Before(over) {
-				steps[i].Figures[guard.Waiting+"throttled"] = 0.9
+				steps[i].Figures[measure.Waiting+"throttled"] = 0.9
 			}
 		}
 		return steps
@@ -434,7 +434,7 @@ func TestResizeNeedsAWritableRecord(t *testing.T) {
 
 func TestUnmeasuredResizeIsRejectedOrRolledBack(t *testing.T) {
 	c := newCarried(t)
-	nothing := func(string, time.Time, time.Time) []guard.Measured { return nil }
+	nothing := func(string, time.Time, time.Time) []measure.Measured { return nil }
 	c.a.measured = nothing
 	_, err := c.ask(lower(250, 0))
 	require.ErrorContains(t, err, "no measurements from the last minute")

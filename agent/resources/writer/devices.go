@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/change"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/keeper"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 )
@@ -78,7 +79,7 @@ func (wr *Writer) finishLater(unit string, f *freeze) {
 // freeze is a short freeze of a container under a watchdog.
 type freeze struct {
 	// executor excludes faults that would freeze the same cgroup.
-	executor *change.Executor
+	executor *executor.Executor
 	op       *change.Operation
 	markers  string
 	uptime   func() time.Duration
@@ -92,7 +93,7 @@ func (wr *Writer) armFreeze(unit string, rules *keeper.DeviceRules) (*freeze, er
 		return nil, err
 	}
 	f := &freeze{
-		executor: change.NewExecutor(map[change.Class]change.Handler{change.Freeze: cgroup.Files{}}, markerOnly{}, wr.executor),
+		executor: executor.New(map[change.Class]change.Handler{change.Freeze: cgroup.Files{}}, markerOnly{}, wr.executor),
 		op: &change.Operation{
 			ID: "scope-" + rand.Text(), Kind: "resize", Instance: unit, BootID: h.BootID(),
 			Changes: []change.Change{{Class: change.Freeze, File: &file}},
@@ -126,7 +127,7 @@ func (f *freeze) thaw() error {
 
 // release disarms the watchdog, unless the executor's error says that the cgroup may still be frozen.
 func (f *freeze) release(err error) error {
-	if errors.Is(err, change.ErrOpen) {
+	if errors.Is(err, executor.ErrOpen) {
 		return errors.Join(err, f.executor.GiveUp(f.op.ID))
 	}
 	return errors.Join(err, keeper.Disarm(f.markers, f.op.ID))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/change"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/node/executor"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
@@ -24,18 +25,18 @@ import (
 type Writer struct {
 	host    *host.Host
 	log     *slog.Logger
-	journal change.Journal
+	journal executor.Journal
 	units   *Units
 	faults  Faults // nil until NewRuntimeSync
 	// thawing holds the functions that finish recent freezes, by cgroup.
 	thawing sync.Map
 
 	// executor applies changes. rollback reverts interrupted ones, unless another process has changed the value since.
-	executor, rollback *change.Executor
+	executor, rollback *executor.Executor
 	instances          KeyedMutex
 
 	// mu is the node lock. It guards closed and interrupted, and also state in the packages placement,
-	// resize and capacity.
+	// resize and admission.
 	mu     sync.Mutex
 	closed bool
 	// interrupted holds the operations whose rollback is being retried, by ID.
@@ -46,13 +47,13 @@ type Writer struct {
 }
 
 // New returns a Writer. Call Recover before the first change.
-func New(h *host.Host, j change.Journal, files cgroup.Files, log *slog.Logger) *Writer {
+func New(h *host.Host, j executor.Journal, files cgroup.Files, log *slog.Logger) *Writer {
 	systemd := systemd.NewUnits(filepath.Join(h.ProcRoot(), "1/root"))
 	units := &Units{systemd: systemd, cgroups: h.Cgroups(), stale: map[string]staleRecord{}}
-	executor := change.NewExecutor(map[change.Class]change.Handler{change.File: growFirst{files, units}}, j)
+	forward := executor.New(map[change.Class]change.Handler{change.File: growFirst{files, units}}, j)
 	wr := &Writer{
-		host: h, journal: j, log: log, executor: executor, units: units,
-		rollback:    change.NewExecutor(map[change.Class]change.Handler{change.File: revertIfUnchanged{files}}, j, executor),
+		host: h, journal: j, log: log, executor: forward, units: units,
+		rollback:    executor.New(map[change.Class]change.Handler{change.File: revertIfUnchanged{files}}, j, forward),
 		interrupted: map[string]*change.Operation{}, notes: map[string]string{},
 	}
 	systemd.Protect = wr.protectDevices
@@ -60,7 +61,7 @@ func New(h *host.Host, j change.Journal, files cgroup.Files, log *slog.Logger) *
 }
 
 // Executor returns the executor of changes. Executors that are linked to it cannot change the same file concurrently.
-func (wr *Writer) Executor() *change.Executor { return wr.executor }
+func (wr *Writer) Executor() *executor.Executor { return wr.executor }
 
 // Close waits for the change in progress. Afterwards every Tx reports Closed.
 func (wr *Writer) Close() {
@@ -234,7 +235,7 @@ func (wr *Writer) Reclaim(g *cgroup.Group, bytes int64, limit time.Duration) err
 	if err = wr.rollback.Apply(context.Background(), op, true); err == nil {
 		err = wr.rollback.Undo(op)
 	}
-	if errors.Is(err, change.ErrOpen) {
+	if errors.Is(err, executor.ErrOpen) {
 		wr.mu.Lock()
 		defer wr.mu.Unlock()
 		wr.retryRollback(op, err)

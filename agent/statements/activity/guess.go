@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/system/panics"
 )

@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/locktree"
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/database/locktree"
 )
 
 // commandLifetime is the age from which an answer suggests no command, because its blocker may have finished.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/host"
 	"github.com/mooring-dev/mooring/agent/node/snapshot"
 	"github.com/mooring-dev/mooring/agent/statements/digest"
@@ -133,7 +133,7 @@ func (mo *Monitor) watchDigests(instances []state.Instance) error {
 		})
 		origins[in.ID] = record.Origin{
 			Namespace: in.Namespace, Pod: in.Pod, Engine: string(in.Engine), Sessions: p.Audit&state.AuditSession != 0,
-			HistoryKey: trend.KeyOf(in),
+			HistoryKey: trendbook.KeyOf(in),
 		}
 		recorded[in.ID] = recordedKinds(mo.policyOf(in), mo.sessionsPolicyOf(in))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
@@ -25,7 +26,7 @@ const (
 
 // Timeline returns the steps that overlap a period. convert provides the fields that any step has.
 func Timeline(
-	h trend.History, from, to time.Time, r *agentpb.TimelineRequest, convert func(*trend.Summary) *agentpb.HistoryStep,
+	h trendbook.History, from, to time.Time, r *agentpb.TimelineRequest, convert func(*trend.Summary) *agentpb.HistoryStep,
 ) *agentpb.Timeline {
 	points := slices.DeleteFunc(slices.Clone(h.Points), func(s trend.Summary) bool {
 		return !s.End().After(from) || !s.Start.Before(to)

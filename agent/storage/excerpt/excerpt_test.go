@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 var start = time.Date(2027, 1, 14, 2, 0, 0, 0, time.UTC)
@@ -37,7 +38,7 @@ func steps(n int) []trend.Summary {
 }
 
 func timelineOf(points []trend.Summary, from time.Time, r *agentpb.TimelineRequest) *agentpb.Timeline {
-	h := trend.History{Points: points, Texts: map[string]string{"d": "select ?"}}
+	h := trendbook.History{Points: points, Texts: map[string]string{"d": "select ?"}}
 	return Timeline(h, from, start.Add(time.Hour), r, func(s *trend.Summary) *agentpb.HistoryStep {
 		return &agentpb.HistoryStep{Length: durationpb.New(s.Length), Calls: s.Total.Calls}
 	})

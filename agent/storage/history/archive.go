@@ -15,9 +15,9 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
 
@@ -49,13 +49,13 @@ type Config struct {
 	// NoText hides the texts of all instances, or with PoliciesShowTexts of those without a policy.
 	NoText, PoliciesShowTexts bool
 
-	Book *trend.Book
-	// Incidents returns the recent incidents for a trend.Identity.Key.
+	Book *trendbook.Book
+	// Incidents returns the recent incidents for a trendbook.Identity.Key.
 	Incidents func(key string) []incidents.Incident
 	// Plans returns the tracked plans of an instance by its ID. It is optional.
 	Plans func(id string) []*agentpb.ExecutionPlan
 	// Resume is findings.Monitor.Resume. It is optional.
-	Resume func(trend.Identity, []incidents.Incident)
+	Resume func(trendbook.Identity, []incidents.Incident)
 	// Baselines is findings.Monitor.Baselines. It is optional.
 	Baselines *incidents.Baselines
 	Log       *slog.Logger
@@ -86,7 +86,7 @@ func New(c Config) *Archive {
 	c.Baselines = cmp.Or(c.Baselines, &incidents.Baselines{})
 	return &Archive{
 		cfg: c, disk: disk{root: filepath.Join(c.StateDir, Dir, version)}, timeout: readTimeout,
-		catalog: catalog{byDir: map[string]trend.Identity{}}, readers: make(chan struct{}, maxReaders),
+		catalog: catalog{byDir: map[string]trendbook.Identity{}}, readers: make(chan struct{}, maxReaders),
 		records: newRecords(&c), searches: make(chan struct{}, maxSearches),
 	}
 }
@@ -152,19 +152,19 @@ func (a *Archive) Observe(missing []state.Declared) {
 }
 
 // HideTexts hides and then removes the texts of an instance. It applies until the instance is seen again.
-func (a *Archive) HideTexts(x trend.Identity) { a.hidden.Store(x.Key, x.Last) }
+func (a *Archive) HideTexts(x trendbook.Identity) { a.hidden.Store(x.Key, x.Last) }
 
 // Identities lists the instances that have a history, starting with the one that was seen last. It does not block.
-func (a *Archive) Identities() []trend.Identity {
-	byKey := map[string]trend.Identity{}
+func (a *Archive) Identities() []trendbook.Identity {
+	byKey := map[string]trendbook.Identity{}
 	for _, x := range a.catalog.all() {
 		x.NoText = x.NoText || a.cfg.NoText && (x.Owner.Policy == "" || !a.cfg.PoliciesShowTexts)
 		byKey[x.Key] = x
 	}
-	newestFirst := func(x, y trend.Identity) int { return y.Last.Compare(x.Last) }
+	newestFirst := func(x, y trendbook.Identity) int { return y.Last.Compare(x.Last) }
 	inMemory := a.cfg.Book.Identities()
 	slices.SortFunc(inMemory, newestFirst)
-	var all []trend.Identity
+	var all []trendbook.Identity
 	for _, x := range inMemory {
 		if stored, ok := byKey[x.Key]; ok && stored.First.Before(x.First) {
 			x.First = stored.First

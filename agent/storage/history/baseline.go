@@ -8,6 +8,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const baselineKey = "baseline"
@@ -20,14 +21,14 @@ type storedBaseline struct {
 
 // Latest returns the last hours of an instance with its kept baseline. It reads the disk if the instance has left the
 // memory.
-func (a *Archive) Latest(ctx context.Context, x trend.Identity) (trend.History, error) {
+func (a *Archive) Latest(ctx context.Context, x trendbook.Identity) (trendbook.History, error) {
 	h, err := a.cfg.Book.HistoryWithRestored(x.ID)
 	if err == nil {
 		h.Baseline = a.cfg.Baselines.Of(x.Key)
 		return h, nil
 	}
 
-	return fromDisk(ctx, a, a.readers, func() (trend.History, error) {
+	return fromDisk(ctx, a, a.readers, func() (trendbook.History, error) {
 		h, err := a.storedSteps(Query{Identity: x, From: x.Last, To: x.Last})
 		if err != nil {
 			return h, err
@@ -42,7 +43,7 @@ func (a *Archive) Latest(ctx context.Context, x trend.Identity) (trend.History, 
 
 // storeBaseline writes the kept baseline of an instance once a day, so that it outlasts the steps that it came from.
 // It removes one that is no longer kept.
-func (w *writer) storeBaseline(x trend.Identity) error {
+func (w *writer) storeBaseline(x trendbook.Identity) error {
 	r := w.restorations[stayOf(x)]
 	b := batch{dir: w.disk.dirOf(x.Key), files: map[file]records{}}
 	var want storedBaseline
@@ -77,7 +78,7 @@ func (w *writer) storeBaseline(x trend.Identity) error {
 }
 
 // resumeBaseline gives an instance the baseline that the previous agent has kept, if there is one.
-func (a *Archive) resumeBaseline(x trend.Identity) (storedBaseline, error) {
+func (a *Archive) resumeBaseline(x trendbook.Identity) (storedBaseline, error) {
 	stored, err := a.readBaseline(x.Key, x.First)
 	if stored.baseline != nil && a.cfg.Baselines.Of(x.Key) == nil {
 		a.cfg.Baselines.Set(x.Key, stored.baseline, x.First)

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // workload generates a busy instance: 30 digests with random counters and texts of 300 bytes, 120 more outside the
@@ -132,7 +133,7 @@ func BenchmarkHistory(b *testing.B) {
 	}).Seconds(), "CPU s", 10)
 	n.cfg.Book.Add(w.snapshot(n.now, instances)) // this expires the restored steps
 	n.round(n.now, true)
-	require.Len(b, n.cfg.Book.Days("db-0"), trend.ProfileDays)
+	require.Len(b, n.cfg.Book.Days("db-0"), trendbook.ProfileDays)
 	report("heap", (liveHeap()-empty)/1e6, "MB", 25)
 	var used time.Duration
 	for i := range int(measured / roundInterval) {

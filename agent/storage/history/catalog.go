@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/system/atomicfile"
 )
 
@@ -24,23 +24,23 @@ const (
 // catalog lists the instances on disk. Its lock is never held during I/O.
 type catalog struct {
 	mu    sync.Mutex
-	byDir map[string]trend.Identity
+	byDir map[string]trendbook.Identity
 }
 
-func (c *catalog) all() []trend.Identity {
+func (c *catalog) all() []trendbook.Identity {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Collect(maps.Values(c.byDir))
 }
 
-func (c *catalog) get(dir string) trend.Identity {
+func (c *catalog) get(dir string) trendbook.Identity {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.byDir[dir]
 }
 
 // set removes the entry if x is zero.
-func (c *catalog) set(dir string, x trend.Identity) {
+func (c *catalog) set(dir string, x trendbook.Identity) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -52,15 +52,15 @@ func (c *catalog) set(dir string, x trend.Identity) {
 
 // load skips a file that it cannot read. The file is written again when its instance is seen.
 func (c *catalog) load(dir string) {
-	var x trend.Identity
+	var x trendbook.Identity
 	if data, err := os.ReadFile(filepath.Join(dir, identityFile)); err != nil || json.Unmarshal(data, &x) != nil {
-		x = trend.Identity{}
+		x = trendbook.Identity{}
 	}
 	c.set(dir, x)
 }
 
 // save creates or updates the directory of an instance.
-func (c *catalog) save(dir string, x trend.Identity) error {
+func (c *catalog) save(dir string, x trendbook.Identity) error {
 	old := c.get(dir)
 	x.First, x.Last = cmp.Or(old.First, x.First).UTC(), x.Last.Add(lastStep-1).Truncate(lastStep).UTC()
 	path := filepath.Join(dir, identityFile)

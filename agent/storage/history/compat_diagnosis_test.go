@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -70,7 +70,7 @@ func TestCompatProfileOfSeveralDays(t *testing.T) {
 	})
 }
 
-func digestKeys(d trend.Day) (keys []uint32) {
+func digestKeys(d trendbook.Day) (keys []uint32) {
 	for _, digest := range d.Digests {
 		keys = append(keys, digest.Key)
 	}

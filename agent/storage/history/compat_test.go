@@ -13,6 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -55,7 +56,7 @@ func TestCompatHistoryInS2(t *testing.T) {
 
 // storedTypes has each type that the history encodes.
 type storedTypes struct {
-	Identity trend.Identity
+	Identity trendbook.Identity
 	Step     trend.Summary
 	Incident incidents.Incident
 }

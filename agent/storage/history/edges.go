@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // fit moves the edges of a period to those of steps, because a step cannot be split.
@@ -15,7 +16,7 @@ func (q Query) fit(points []trend.Summary) (from, to time.Time) {
 	from = q.From
 	if s := stepAcross(points, q.From); s != nil {
 		switch {
-		case q.Past && isMerged(s) && s.End().Sub(q.From) >= trend.MinStep:
+		case q.Past && isMerged(s) && s.End().Sub(q.From) >= trendbook.MinStep:
 			from = s.Start
 		case q.Past, s.Length > trend.MaxGap:
 			from = s.End()
@@ -25,7 +26,7 @@ func (q Query) fit(points []trend.Summary) (from, to time.Time) {
 	to = q.To
 	if s := stepAcross(points, q.To); s != nil && q.Past {
 		to = s.Start
-		if isMerged(s) && q.To.Sub(s.Start) >= trend.MinStep {
+		if isMerged(s) && q.To.Sub(s.Start) >= trendbook.MinStep {
 			to = s.End()
 		}
 	}

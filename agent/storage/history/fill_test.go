@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // TestMain lets benchmarks fill the state directory of a stopped agent. MOORING_FILL_LENGTH defaults to that of a baseline.
@@ -48,7 +49,7 @@ func fill(stateDir string, now time.Time, length time.Duration) error {
 	return err
 }
 
-func (w *writer) fillInstance(x trend.Identity, now time.Time, length time.Duration) error {
+func (w *writer) fillInstance(x trendbook.Identity, now time.Time, length time.Duration) error {
 	steps, err := w.stepsBetween(x.Key, now.Add(-baseline), now, false)
 	days, daysErr := w.completedDays(x.Key, now)
 	if err := cmp.Or(err, daysErr); err != nil || len(steps) == 0 {
@@ -64,14 +65,14 @@ func (w *writer) fillInstance(x trend.Identity, now time.Time, length time.Durat
 	}
 	maps.DeleteFunc(b.files, func(f file, _ records) bool { return f.kind == textsFile }) // it has only their hashes
 	for _, d := range days[:min(1, len(days))] {
-		for range trend.ProfileDays - 1 {
+		for range trendbook.ProfileDays - 1 {
 			d.From, d.Until = d.From.Add(-day), d.Until.Add(-day)
 			err = errors.Join(err, b.addDay(d))
 		}
 	}
 
 	x.First = step.Start
-	w.catalog.set(b.dir, trend.Identity{}) // otherwise save keeps the earlier value
+	w.catalog.set(b.dir, trendbook.Identity{}) // otherwise save keeps the earlier value
 	return errors.Join(err, w.writeFiles(b), w.catalog.save(b.dir, x))
 }
 
@@ -83,6 +84,6 @@ func TestAnAgentLoadsAFilledHistory(t *testing.T) {
 	n.run(21 * time.Second)
 	h, err := n.cfg.Book.HistoryWithRestored(key)
 	require.NoError(t, err)
-	require.Len(t, h.Days, trend.ProfileDays)
+	require.Len(t, h.Days, trendbook.ProfileDays)
 	require.InDelta(t, baseline, trend.Merge(h.Points, 0).Length, float64(2*time.Minute))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 var night = time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
@@ -43,7 +44,7 @@ func newNode(t testing.TB, dir string) *node {
 }
 
 func (n *node) start(c Config) {
-	c.Book = trend.NewBook()
+	c.Book = trendbook.NewBook()
 	n.monitor = incidents.NewMonitor(c.Book)
 	c.Incidents, c.Resume = n.monitor.Incidents, n.monitor.Resume
 	c.Baselines = &n.monitor.Baselines

@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -99,7 +100,7 @@ func TestAnIncidentLastsUntilItsMeasurementReturns(t *testing.T) {
 	s.serve(3*time.Minute, indexed)
 	onset := s.now
 	s.serve(time.Minute, scans)
-	require.Equal(t, onlyProblem, s.serve(trend.MemorySpan+20*time.Minute, scans))
+	require.Equal(t, onlyProblem, s.serve(trendbook.MemorySpan+20*time.Minute, scans))
 
 	for name, stop := range stops {
 		stop(s.node)

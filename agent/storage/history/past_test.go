@@ -11,6 +11,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/resources/recording"
 )
 
@@ -70,7 +71,7 @@ func TestThePeriodsAroundAnIncidentStayAsTheyWere(t *testing.T) {
 }
 
 // periodsOf returns periods that start at several offsets in a step, and those that no compaction to minutes widens.
-func periodsOf(x trend.Identity, steps []trend.Summary) (all []Query) {
+func periodsOf(x trendbook.Identity, steps []trend.Summary) (all []Query) {
 	const length, stride = 40 * time.Second, 27 * time.Second
 	end := steps[len(steps)-1].End()
 	for from := steps[0].Start; !from.Add(length).After(end); from = from.Add(stride) {

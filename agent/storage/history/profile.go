@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const (
@@ -17,7 +17,7 @@ const (
 	profileInterval = 30 * time.Minute
 )
 
-func (b batch) addDay(d trend.Day) error {
+func (b batch) addDay(d trendbook.Day) error {
 	var data bytes.Buffer
 	err := gob.NewEncoder(&data).Encode(d)
 	b.add(profileFile, d.From, records{profileKey: data.Bytes()})
@@ -25,7 +25,7 @@ func (b batch) addDay(d trend.Day) error {
 }
 
 // storedDays returns the profile of the week before a time, including all of that day.
-func (a *Archive) storedDays(key string, at time.Time) (days []trend.Day, err error) {
+func (a *Archive) storedDays(key string, at time.Time) (days []trendbook.Day, err error) {
 	for _, f := range a.weekOf(key, at) {
 		d, readErr := a.storedDay(f)
 		err = cmp.Or(err, readErr)
@@ -37,20 +37,20 @@ func (a *Archive) storedDays(key string, at time.Time) (days []trend.Day, err er
 }
 
 func (a *Archive) weekOf(key string, at time.Time) (files []file) {
-	for age := range time.Duration(trend.ProfileDays) {
+	for age := range time.Duration(trendbook.ProfileDays) {
 		files = append(files, fileAt(a.disk.dirOf(key), profileFile, at.Add(-age*day)))
 	}
 	slices.Reverse(files)
 	return files
 }
 
-func (a *Archive) storedDay(f file) (d trend.Day, err error) {
+func (a *Archive) storedDay(f file) (d trendbook.Day, err error) {
 	err = a.disk.read(f, func(key, value []byte) error {
 		if string(key) != profileKey {
 			return nil
 		}
 		if err := gob.NewDecoder(bytes.NewReader(value)).Decode(&d); err != nil {
-			d = trend.Day{}
+			d = trendbook.Day{}
 			return fmt.Errorf("%w: %v", errCorrupt, err)
 		}
 		return nil
@@ -60,7 +60,7 @@ func (a *Archive) storedDay(f file) (d trend.Day, err error) {
 
 // completedDays is like storedDays, and adds the steps before the time that the profile lacks. They are from an agent
 // that was killed, or from a release without profiles.
-func (a *Archive) completedDays(key string, before time.Time) (days []trend.Day, err error) {
+func (a *Archive) completedDays(key string, before time.Time) (days []trendbook.Day, err error) {
 	for _, f := range a.weekOf(key, before) {
 		d, readErr := a.storedDay(f)
 		from := slices.MaxFunc([]time.Time{f.start, d.Until}, time.Time.Compare)
@@ -78,7 +78,7 @@ func (a *Archive) completedDays(key string, before time.Time) (days []trend.Day,
 }
 
 // storeDays writes the days of a profile that have changed. Until it is restored, that would replace the stored ones.
-func (w *writer) storeDays(x trend.Identity, now time.Time) error {
+func (w *writer) storeDays(x trendbook.Identity, now time.Time) error {
 	r := w.restorations[stayOf(x)]
 	if wait := r.daysDue.Sub(now); !r.done || wait > 0 && wait <= profileInterval {
 		return nil

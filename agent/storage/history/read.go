@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const (
@@ -29,7 +30,7 @@ var ErrUnreadable = errors.New("part of the stored history cannot be read: the n
 
 // Query selects a period of one instance.
 type Query struct {
-	trend.Identity
+	trendbook.Identity
 	From, To time.Time
 	// Past is false if the period ends now, and so includes the step in progress.
 	Past bool
@@ -77,7 +78,7 @@ func fromDisk[T any](ctx context.Context, a *Archive, places chan struct{}, read
 // Period is a part of an instance's history.
 type Period struct {
 	// History has the steps of the period and of its baseline.
-	trend.History
+	trendbook.History
 	// From and To are the edges of the steps that stand for the query's period.
 	From, To time.Time
 	// Widened is true if they include more than it.
@@ -117,7 +118,7 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 	if len(stored.Days) > 0 {
 		h.Days = stored.Days
 	}
-	h.Days = slices.DeleteFunc(h.Days, func(d trend.Day) bool { return d.From.Before(q.NotBefore) || d.From.After(q.To) })
+	h.Days = slices.DeleteFunc(h.Days, func(d trendbook.Day) bool { return d.From.Before(q.NotBefore) || d.From.After(q.To) })
 	if len(stored.Points) > 0 {
 		older := slices.DeleteFunc(stored.Points, func(s trend.Summary) bool { return len(fine) > 0 && !s.Start.Before(fine[0].Start) })
 		h.Points = fillGaps(older, h.Points)
@@ -177,7 +178,7 @@ func (a *Archive) stepsBetween(key string, from, to time.Time, coarse bool) (ste
 	return steps, err
 }
 
-func (a *Archive) storedSteps(q Query) (h trend.History, err error) {
+func (a *Archive) storedSteps(q Query) (h trendbook.History, err error) {
 	from := q.From.Add(-baseline)
 	if q.StepsOnly {
 		from = q.From.Add(-coarseStep)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
 
@@ -73,7 +73,7 @@ func (w *writer) listNewInstances() error {
 }
 
 // hasRecords reports whether the records of an instance need its identity.
-func (a *Archive) hasRecords(x trend.Identity) bool {
+func (a *Archive) hasRecords(x trendbook.Identity) bool {
 	return a.records != nil && x.Key != "" && a.records.Has(x.Key)
 }
 

@@ -10,15 +10,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
 
 func archiveWithRecords(t *testing.T) *Archive {
 	return New(Config{
-		StateDir: t.TempDir(), MaxBytes: 64 << 20, RecordsBytes: 64 << 20, Book: trend.NewBook(), Log: slog.New(slog.DiscardHandler),
+		StateDir: t.TempDir(), MaxBytes: 64 << 20, RecordsBytes: 64 << 20, Book: trendbook.NewBook(), Log: slog.New(slog.DiscardHandler),
 	})
 }
 

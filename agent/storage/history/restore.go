@@ -11,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const (
@@ -26,7 +27,7 @@ type stay struct {
 	first time.Time
 }
 
-func stayOf(x trend.Identity) stay { return stay{x.Key, x.First} }
+func stayOf(x trendbook.Identity) stay { return stay{x.Key, x.First} }
 
 // restoration is how far a stay has been joined with the stored history.
 type restoration struct {
@@ -37,10 +38,10 @@ type restoration struct {
 }
 
 // restore gives new instances the incidents and baselines that are on disk. A baseline that fails is tried again.
-func (w *writer) restore(inMemory []trend.Identity) (err error) {
+func (w *writer) restore(inMemory []trendbook.Identity) (err error) {
 	known := w.restorations
 	w.restorations = make(map[stay]*restoration, len(inMemory))
-	var waiting []trend.Identity
+	var waiting []trendbook.Identity
 	for _, x := range inMemory {
 		r := known[stayOf(x)]
 		if r == nil {
@@ -77,7 +78,7 @@ func (w *writer) restore(inMemory []trend.Identity) (err error) {
 	return err
 }
 
-func (a *Archive) restoreBaseline(x trend.Identity) error {
+func (a *Archive) restoreBaseline(x trendbook.Identity) error {
 	days, daysErr := a.completedDays(x.Key, x.First)
 	h, err := a.storedSteps(Query{Identity: x, From: x.First, To: x.First})
 	if err := cmp.Or(err, daysErr); err != nil {
@@ -93,7 +94,7 @@ func (a *Archive) restoreBaseline(x trend.Identity) error {
 }
 
 // recentIncidents returns the incidents that the previous agent would still report.
-func (a *Archive) recentIncidents(x trend.Identity) (_ []incidents.Incident, err error) {
+func (a *Archive) recentIncidents(x trendbook.Identity) (_ []incidents.Incident, err error) {
 	dir, from := a.disk.dirOf(x.Key), x.First.Add(-incidents.Retention)
 	byID := map[string]incidents.Incident{}
 	for _, f := range slices.Compact([]file{fileAt(dir, incidentsFile, from), fileAt(dir, incidentsFile, x.First)}) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -150,9 +151,9 @@ func TestAnUpgradeBuildsTheProfileFromTheSteps(t *testing.T) {
 
 func TestCompatProfile(t *testing.T) {
 	const name = "profile"
-	want := trend.Day{
+	want := trendbook.Day{
 		From: night, Until: night.Add(time.Hour), Observed: time.Minute, Hours: 1, Calls: 2, Unnamed: 3,
-		Digests: []trend.DayDigest{
+		Digests: []trendbook.DayDigest{
 			{Key: 1, First: 2, HeavyHours: 3, Calls: 4, TimedCalls: 5, Rows: 6, BusySeconds: 7, CPUSeconds: 8},
 		},
 	}
@@ -160,8 +161,8 @@ func TestCompatProfile(t *testing.T) {
 		n := newNode(t, stateDir(t, dir, name))
 		b := batch{dir: n.disk.dirOf(key), files: map[file]records{}}
 		require.NoError(t, b.addDay(want))
-		require.NoError(t, n.commit(trend.Identity{Key: key}, b))
+		require.NoError(t, n.commit(trendbook.Identity{Key: key}, b))
 	}, func(t *testing.T, dir string) {
-		require.Equal(t, []trend.Day{want}, newNode(t, stateDir(t, dir, name)).read().Days)
+		require.Equal(t, []trendbook.Day{want}, newNode(t, stateDir(t, dir, name)).read().Days)
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 const (
@@ -89,7 +89,7 @@ func (r *retention) scan() (all []file, err error) {
 		x := r.catalog.get(dir)
 		if len(files) == 0 && listErr == nil && !r.hasRecords(x) {
 			r.hidden.Delete(x.Key)
-			r.catalog.set(dir, trend.Identity{})
+			r.catalog.set(dir, trendbook.Identity{})
 			err = cmp.Or(err, os.RemoveAll(dir))
 			continue
 		}

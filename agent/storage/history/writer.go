@@ -10,6 +10,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/incidents"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 )
 
 // The keys of a texts file are the ID of a digest, the hash of a session's text, or the key of an incident or a plan.
@@ -94,7 +95,7 @@ func (w *writer) stop(now time.Time) {
 	}
 }
 
-func (w *writer) removeTexts(x trend.Identity) error {
+func (w *writer) removeTexts(x trendbook.Identity) error {
 	dir := w.disk.dirOf(x.Key)
 	stored := w.catalog.get(dir)
 	if stored.NoText {
@@ -110,7 +111,7 @@ func (w *writer) removeTexts(x trend.Identity) error {
 	return w.catalog.save(dir, x)
 }
 
-func (w *writer) store(x trend.Identity, now time.Time, flush bool) error {
+func (w *writer) store(x trendbook.Identity, now time.Time, flush bool) error {
 	done := cmp.Or(w.progress[x.ID], &progress{})
 	next := progress{done.start, done.end, done.fine, map[string]incidentVersion{}, done.plans}
 	b := batch{dir: w.disk.dirOf(x.Key), noText: x.NoText, files: map[file]records{}}
@@ -177,7 +178,7 @@ func (w *writer) store(x trend.Identity, now time.Time, flush bool) error {
 	return nil
 }
 
-func (w *writer) commit(x trend.Identity, b batch) error {
+func (w *writer) commit(x trendbook.Identity, b batch) error {
 	if len(b.files) == 0 {
 		return nil
 	}

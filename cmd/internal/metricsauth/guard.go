@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 
-	"github.com/mooring-dev/mooring/agent/api/transport"
+	"github.com/mooring-dev/mooring/agent/system/transport"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/mooring-dev/mooring/agent/api/state"
+	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/autoscale"
-	"github.com/mooring-dev/mooring/agent/resources/capacity"
 	"github.com/mooring-dev/mooring/agent/resources/profile"
 	"github.com/mooring-dev/mooring/agent/resources/trendfile"
 	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
@@ -84,7 +84,7 @@ func writePastUsage(b *testbed.Bed, servers ...pastUsage) {
 
 	profiles, err := book.Encode()
 	require.NoError(b.T, err)
-	require.NoError(b.T, os.WriteFile(filepath.Join(file.StateDir, capacity.ProfilesFile), profiles, 0o600))
+	require.NoError(b.T, os.WriteFile(filepath.Join(file.StateDir, admission.ProfilesFile), profiles, 0o600))
 
 	b.Agent().Resume()
 }

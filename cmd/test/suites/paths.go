@@ -21,7 +21,7 @@ var (
 	limits    = code("agent/system/cgroup", "agent/resources/writer", "agent/resources/resize")
 	placement = code("agent/resources/placement", "agent/system/pages", "numa")
 	// rollback is the code on which the end of a fault depends.
-	rollback = code("agent/faults/injector", "agent/api/change", "agent/node/journal", "agent/node/keeper")
+	rollback = code("agent/faults/injector", "agent/api/change", "agent/node/executor", "agent/node/journal", "agent/node/keeper")
 	faults   = rollback.and(code("chaos", "bpf", "agent/faults/exhaust", "agent/system/devmapper", "agent/faults/reboot", "agent/system/command"))
 	// kernelFacing is the code whose behavior depends on the kernel.
 	kernelFacing = statements.and(limits, placement, faults, code("agent/node/discovery", "agent/system/proc", "agent/system/usage", "agent/system/safefile",
@@ -33,7 +33,8 @@ var (
 		"controller/admission/celrules", "controller/admission/webhook")
 	// stored is the code that reads what an earlier release has written or sent.
 	stored = code("agent/api/agentpb", "agent/node/journal", "agent/api/change", "agent/api/trend", "agent/storage/history",
-		"agent/storage/recordstore", "agent/node/policy", "controller/api/v1alpha1", "agent/api/crdtypes", "controller/cluster/fleet")
+		"agent/diagnosis/trendbook", "agent/storage/recordstore", "agent/node/policy", "agent/node/statedisk",
+		"controller/api/v1alpha1", "agent/api/crdtypes", "controller/cluster/fleet")
 	drills = code("controller/drills/experiment", "controller/safety/disruption", "controller/cluster/inventory",
 		"controller/policy", "controller/drills/canary", "controller/report", "agent/api/operators", "deploy/scenarios")
 

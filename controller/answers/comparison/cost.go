@@ -85,8 +85,8 @@ func (c cost) perCall(of ...cause) float64 {
 	return seconds / max(1, c.timed)
 }
 
-// A measure returns the seconds of a call.
-type measure func(cost) float64
+// A callTime returns the seconds of a call.
+type callTime func(cost) float64
 
 func (c cost) own() float64 { return c.awake() + c.perCall(asleep) }
 

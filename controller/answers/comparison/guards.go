@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/faultspec"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -28,15 +29,15 @@ func ParseGuard(text string) (crdtypes.GuardLimit, error) {
 		return g.GuardLimit, fmt.Errorf("invalid --guard %q: a comparison always covers all members; remove of=", text)
 	}
 
-	measured := guard.Step{Seconds: 1, Figures: guard.Figures{}}
-	for _, figure := range []guard.Figure{
-		guard.Rate, guard.P99, guard.Lag, guard.Waiting + "throttled", guard.Waiting + "memory",
-		guard.RemoteClients, guard.Resets, guard.FailedConnects,
+	measured := measure.Step{Seconds: 1, Figures: measure.Figures{}}
+	for _, figure := range []measure.Figure{
+		measure.Rate, measure.P99, measure.Lag, measure.Waiting + "throttled", measure.Waiting + "memory",
+		measure.RemoteClients, measure.Resets, measure.FailedConnects,
 	} {
 		measured.Figures[figure] = 1
 	}
 
-	_, _, err = guard.NewGuard(&g.GuardLimit, []guard.Measured{{Step: measured}})
+	_, _, err = guard.NewGuard(&g.GuardLimit, []measure.Measured{{Step: measured}})
 	if err != nil {
 		return g.GuardLimit, fmt.Errorf("invalid --guard %q: %w", text, err)
 	}
@@ -77,7 +78,7 @@ func (c *comparison) checkGuard(found *findings, limit *crdtypes.GuardLimit, g q
 	}
 
 	width := max(before.width, after.width)
-	status, applies, err := guard.NewGuard(limit, []guard.Measured{average(c.measurements(before), width)})
+	status, applies, err := guard.NewGuard(limit, []measure.Measured{average(c.measurements(before), width)})
 	if err != nil {
 		found.add(query.Unknown, "on the %s, %v", g, err)
 	}
@@ -92,7 +93,7 @@ func (c *comparison) checkGuard(found *findings, limit *crdtypes.GuardLimit, g q
 		return status, ""
 	}
 	if limit.For == nil {
-		series = [][]guard.Measured{{mean}}
+		series = [][]measure.Measured{{mean}}
 	}
 
 	for _, steps := range series {
@@ -111,7 +112,7 @@ func (c *comparison) checkGuard(found *findings, limit *crdtypes.GuardLimit, g q
 }
 
 // measurements returns the steps of each member.
-func (c *comparison) measurements(a *activity) [][]guard.Measured {
+func (c *comparison) measurements(a *activity) [][]measure.Measured {
 	histories := map[string]*agentpb.HistoryReply{}
 	for _, s := range a.steps {
 		h := cmp.Or(histories[s.member.Name], &agentpb.HistoryReply{Engine: s.timeline.GetEngine()})
@@ -119,7 +120,7 @@ func (c *comparison) measurements(a *activity) [][]guard.Measured {
 		histories[s.member.Name] = h
 	}
 
-	var all [][]guard.Measured
+	var all [][]measure.Measured
 	for _, name := range slices.Sorted(maps.Keys(histories)) {
 		all = append(all, report.StepsWithNetwork(histories[name], c.Addresses))
 	}
@@ -128,9 +129,9 @@ func (c *comparison) measurements(a *activity) [][]guard.Measured {
 
 // average returns one step with the means of all. The p99 of a step is the highest of its parts, so both periods take
 // the highest in slices of one width, and then their median.
-func average(members [][]guard.Measured, width time.Duration) guard.Measured {
-	mean := guard.Measured{Step: guard.Step{Figures: guard.Figures{}}}
-	seconds := map[guard.Figure]float64{}
+func average(members [][]measure.Measured, width time.Duration) measure.Measured {
+	mean := measure.Measured{Step: measure.Step{Figures: measure.Figures{}}}
+	seconds := map[measure.Figure]float64{}
 	var percentiles []float64
 
 	for _, steps := range members {
@@ -145,7 +146,7 @@ func average(members [][]guard.Measured, width time.Duration) guard.Measured {
 				seconds[figure] += s.Seconds
 			}
 
-			p99, timed := s.Figures[guard.P99]
+			p99, timed := s.Figures[measure.P99]
 			if timed {
 				slice := s.Start.Truncate(width)
 				highest[slice] = max(highest[slice], p99)
@@ -159,7 +160,7 @@ func average(members [][]guard.Measured, width time.Duration) guard.Measured {
 		mean.Figures[figure] /= seconds[figure]
 	}
 	if len(percentiles) > 0 {
-		mean.Figures[guard.P99] = median(percentiles)
+		mean.Figures[measure.P99] = median(percentiles)
 	}
 	return mean
 }

@@ -32,7 +32,7 @@ const (
 type judged struct {
 	*match
 	shift
-	seconds measure
+	seconds callTime
 	trend   query.Trend
 	// verdict is that of the statement alone. doubt explains an unknown one.
 	verdict query.Verdict
@@ -167,7 +167,7 @@ func (j *judged) setDoubt(doubt string) {
 }
 
 // measureOf omits the sleep of a statement that waits on purpose, because that depends only on other clients.
-func (c *comparison) measureOf(m *match) measure {
+func (c *comparison) measureOf(m *match) callTime {
 	wire := state.Engine(c.after.group(m.group).last().timeline.GetEngine()).Wire()
 	mayBlock := wire == state.WireRedis || wire == state.WireMongoDB || m.before.own() >= blockingSeconds
 	if mayBlock && m.before.perCall(asleep) > m.before.awake() {

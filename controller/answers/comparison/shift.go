@@ -45,7 +45,7 @@ func (s shift) isSlower() bool {
 
 func (s shift) isFaster() bool { return s.lower && s.ratio() <= 1/margin }
 
-func shiftOf(before, after *usage, seconds measure) shift {
+func shiftOf(before, after *usage, seconds callTime) shift {
 	earlier := valuesOf(before.series(), seconds)
 	series := after.series()
 	later := valuesOf(series, seconds)
@@ -82,7 +82,7 @@ func shiftOf(before, after *usage, seconds measure) shift {
 	return s
 }
 
-func valuesOf(series []cost, seconds measure) []float64 {
+func valuesOf(series []cost, seconds callTime) []float64 {
 	values := make([]float64, len(series))
 	for i, c := range series {
 		values[i] = seconds(c)
@@ -113,7 +113,7 @@ func withoutWarmUp(series []cost, isSlow func(cost) bool) []cost {
 }
 
 // withoutSlowest omits one slice, if there is another.
-func withoutSlowest(series []cost, seconds measure) []cost {
+func withoutSlowest(series []cost, seconds callTime) []cost {
 	if len(series) < 2 {
 		return series
 	}

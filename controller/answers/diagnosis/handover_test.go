@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
+	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
@@ -51,7 +52,7 @@ func (a *movingAgents) Status(node string) (fleet.Status, error) {
 }
 
 func (a *movingAgents) History(_ context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-	var h trend.History
+	var h trendbook.History
 	if node == "n0" {
 		counts := trend.Counts{Calls: 600, Busy: time.Second}
 		h.Points = []trend.Summary{{

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/answers/diagnosis"
@@ -218,7 +218,7 @@ func (r Reader) undeclared(pod *corev1.Pod) (all []query.InstanceState) {
 // describe returns what is known of a server without its agent's status.
 func (r Reader) describe(pod *corev1.Pod, engine string) query.InstanceState {
 	x := query.InstanceState{
-		Namespace: pod.Namespace, Pod: pod.Name, Engine: engine, Node: pod.Spec.NodeName, Figures: guard.Figures{},
+		Namespace: pod.Namespace, Pod: pod.Name, Engine: engine, Node: pod.Spec.NodeName, Figures: measure.Figures{},
 		Gateway: isGateway(state.Engine(engine), pod), Trouble: r.Liveness.Suspicion(pod.UID),
 	}
 	if x.Trouble == "" && !kube.PodReady(pod) {
@@ -268,26 +268,26 @@ func addStatus(x *query.InstanceState, in *agentpb.Instance, node *agentpb.Statu
 }
 
 // addMeasurements adds an instance's current measurements to f.
-func addMeasurements(f guard.Figures, in *agentpb.Instance) {
+func addMeasurements(f measure.Figures, in *agentpb.Instance) {
 	l := in.GetLoad()
 	if l != nil && l.StatementsPerSecond != nil {
-		figure := guard.Errors
+		figure := measure.Errors
 		if l.ErrorsPerSecond == nil {
-			figure = guard.ErrorsSeen // shown as unknown
+			figure = measure.ErrorsSeen // shown as unknown
 		}
-		f[guard.Rate], f[figure] = l.GetStatementsPerSecond(), l.GetErrorsPerSecond()
+		f[measure.Rate], f[figure] = l.GetStatementsPerSecond(), l.GetErrorsPerSecond()
 	}
 	if l.GetP99() != nil {
-		f[guard.P99] = l.GetP99().AsDuration().Seconds()
+		f[measure.P99] = l.GetP99().AsDuration().Seconds()
 	}
 	if l != nil && l.CpuCores != nil {
-		f[guard.CPU] = l.GetCpuCores()
+		f[measure.CPU] = l.GetCpuCores()
 	}
 	if n := in.GetResources().GetMemoryInUseBytes(); n > 0 {
-		f[guard.MemoryInUse] = float64(n)
+		f[measure.MemoryInUse] = float64(n)
 	}
 	if lag := l.GetReplicationDelay(); lag != nil {
-		f[guard.Lag] = lag.AsDuration().Seconds()
+		f[measure.Lag] = lag.AsDuration().Seconds()
 	}
 }
 

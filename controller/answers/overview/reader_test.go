@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -32,7 +32,7 @@ func TestALargeFleetFitsIntoOneReplyAndShowsTheBusiest(t *testing.T) {
 		for range 20 {
 			in.Recent.Trend = append(in.Recent.Trend, 9*rand.Float32())
 		}
-		all[i] = query.InstanceState{Pod: fmt.Sprint("db-", i), Node: fmt.Sprint("node-", rand.N(1000)), Figures: guard.Figures{}}
+		all[i] = query.InstanceState{Pod: fmt.Sprint("db-", i), Node: fmt.Sprint("node-", rand.N(1000)), Figures: measure.Figures{}}
 		addStatus(&all[i], in, nil)
 	}
 	key, err := ecdh.P256().GenerateKey(nil)
@@ -59,10 +59,10 @@ func TestWebPagesShowUnreadErrorsAsUnknown(t *testing.T) {
 		"read":   {new(0.0), current, false},
 		"unread": {nil, current, true},
 	} {
-		f := guard.Figures{}
+		f := measure.Figures{}
 		addMeasurements(f, &agentpb.Instance{
 			Load: &agentpb.Load{StatementsPerSecond: new(100.0), ErrorsPerSecond: c.errors}, Traffic: c.traffic,
 		})
-		require.Equal(t, c.unknown, guard.Errors.Text(f) == "unknown", name)
+		require.Equal(t, c.unknown, measure.Errors.Text(f) == "unknown", name)
 	}
 }

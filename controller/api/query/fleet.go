@@ -1,8 +1,6 @@
 package query
 
-import (
-	"github.com/mooring-dev/mooring/agent/api/guard"
-)
+import "github.com/mooring-dev/mooring/agent/api/measure"
 
 // InstanceState is one database server. A list of them answers a query of type Fleet.
 type InstanceState struct {
@@ -17,9 +15,9 @@ type InstanceState struct {
 	// Zone is the instance's NUMA node, or "" if it can use several.
 	Zone string `json:"Zone"`
 	// Figures are the current metrics. CPULimit and MemoryLimit are 0 if there is no limit.
-	Figures     guard.Figures `json:"Figures"`
-	CPULimit    float64       `json:"CPULimit"`
-	MemoryLimit float64       `json:"MemoryLimit"`
+	Figures     measure.Figures `json:"Figures"`
+	CPULimit    float64         `json:"CPULimit"`
+	MemoryLimit float64         `json:"MemoryLimit"`
 	// Faults lists the active faults.
 	Faults []string `json:"Faults"`
 	// Trouble describes the instance's problem, or is empty. Finding is true if that is the title of a finding.

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -293,5 +293,5 @@ func TestTheReportOfADeletedPodHasItsFigures(t *testing.T) {
 	w.chaos("lag")
 	r := w.stored()
 	require.Empty(t, r.Missing)
-	require.InDelta(t, 100, r.Targets[0].Before[guard.Rate], 1e-9)
+	require.InDelta(t, 100, r.Targets[0].Before[measure.Rate], 1e-9)
 }

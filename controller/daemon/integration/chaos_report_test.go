@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -94,11 +94,11 @@ func TestAReportIsMadeOnceTheDatabasesHadTimeToComeBack(t *testing.T) {
 	require.EqualValues(t, 20, *r.Verdict.Recovery)
 	require.Equal(t, &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeRecovered, Server: v1alpha1.ImpactAffected, Clients: v1alpha1.ImpactAffected, Message: r.Verdict.Text}, w.lag().Status.Verdict, "without active probes nobody knows more")
 	x := r.Targets[0]
-	require.InDelta(t, 100, x.Before[guard.Rate], 1e-9)
-	require.InDelta(t, 10, x.During[guard.Rate], 1e-9)
-	require.InDelta(t, 5, x.During[guard.Errors], 1e-9)
-	require.InDelta(t, 0.5, x.Before[guard.CPU], 1e-9)
-	require.InDelta(t, 0.1, x.Before[guard.Waiting+"io"], 1e-9)
+	require.InDelta(t, 100, x.Before[measure.Rate], 1e-9)
+	require.InDelta(t, 10, x.During[measure.Rate], 1e-9)
+	require.InDelta(t, 5, x.During[measure.Errors], 1e-9)
+	require.InDelta(t, 0.5, x.Before[measure.CPU], 1e-9)
+	require.InDelta(t, 0.1, x.Before[measure.Waiting+"io"], 1e-9)
 	require.Equal(t, "what the agent found", x.Findings[len(x.Findings)-1].Title)
 	require.Empty(t, r.Missing)
 

@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin/system"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -96,9 +96,9 @@ func ExperimentWithReport(t *testing.T, name string, p99 float64) []client.Objec
 	r := report.New(x, began.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) report.Memory {
 		m := report.Memory{Begin: began.Add(-time.Hour)}
 		for i := -12; i < 12; i++ {
-			s := guard.Measured{Start: began.Add(time.Duration(i) * 10 * time.Second), Step: guard.Step{Seconds: 10, Figures: guard.Figures{guard.Rate: 100, guard.P99: 0.01}}}
+			s := measure.Measured{Start: began.Add(time.Duration(i) * 10 * time.Second), Step: measure.Step{Seconds: 10, Figures: measure.Figures{measure.Rate: 100, measure.P99: 0.01}}}
 			if i >= 0 && i < 7 {
-				s.Figures[guard.P99] = p99
+				s.Figures[measure.P99] = p99
 			}
 			m.Steps = append(m.Steps, s)
 		}

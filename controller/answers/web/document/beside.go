@@ -7,7 +7,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
@@ -18,7 +18,7 @@ func Beside(name, other string, one, two *report.Report) g.Node {
 	a := axis{from: from, to: max(one.To, two.To, from+1)}
 	var all []chart
 	for _, c := range charts {
-		charted := func(f guard.Figure) bool { return curveOf(one, f) != nil || curveOf(two, f) != nil }
+		charted := func(f measure.Figure) bool { return curveOf(one, f) != nil || curveOf(two, f) != nil }
 		f := c.lines[max(0, slices.IndexFunc(c.lines, charted))]
 
 		var both []curve
@@ -44,13 +44,13 @@ func Beside(name, other string, one, two *report.Report) g.Node {
 
 // curveOf returns the steps of the most affected target that has a metric in any step, or nil. A server that answers
 // nothing has no average during the fault, but has a chart.
-func curveOf(r *report.Report, f guard.Figure) []guard.Step {
+func curveOf(r *report.Report, f measure.Figure) []measure.Step {
 	measured := func(t report.Target) bool {
 		_, _, known := report.Extremes(t.Steps, f)
 		return known
 	}
 
-	if t := r.MostAffected(f, f != guard.Rate); t != nil && measured(*t) {
+	if t := r.MostAffected(f, f != measure.Rate); t != nil && measured(*t) {
 		return t.Steps
 	}
 	if i := slices.IndexFunc(r.Targets, measured); i >= 0 {

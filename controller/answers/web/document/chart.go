@@ -11,7 +11,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/report"
 )
@@ -41,18 +41,18 @@ type tick struct{ At, Text string }
 // charts lists the charts of each target in display order.
 var charts = []struct {
 	title string
-	lines []guard.Figure
+	lines []measure.Figure
 	names []string
 }{
-	{"Statements per second", []guard.Figure{guard.Rate}, []string{""}},
-	{"Statement latency", []guard.Figure{guard.P99, guard.P50}, []string{"p99", "median"}},
-	{"Client round-trip time", []guard.Figure{guard.RoundTrip}, []string{""}},
-	{"Retransmissions per second", []guard.Figure{guard.Retransmissions}, []string{""}},
-	{"Failures per second", []guard.Figure{guard.Resets, guard.FailedConnects}, []string{"resets", "connects"}},
-	{"Errors per second", []guard.Figure{guard.Errors}, []string{""}},
-	{"Replication lag", []guard.Figure{guard.Lag}, []string{""}},
-	{"CPU usage (cores)", []guard.Figure{guard.CPU}, []string{""}},
-	{"Memory usage", []guard.Figure{guard.MemoryInUse}, []string{""}},
+	{"Statements per second", []measure.Figure{measure.Rate}, []string{""}},
+	{"Statement latency", []measure.Figure{measure.P99, measure.P50}, []string{"p99", "median"}},
+	{"Client round-trip time", []measure.Figure{measure.RoundTrip}, []string{""}},
+	{"Retransmissions per second", []measure.Figure{measure.Retransmissions}, []string{""}},
+	{"Failures per second", []measure.Figure{measure.Resets, measure.FailedConnects}, []string{"resets", "connects"}},
+	{"Errors per second", []measure.Figure{measure.Errors}, []string{""}},
+	{"Replication lag", []measure.Figure{measure.Lag}, []string{""}},
+	{"CPU usage (cores)", []measure.Figure{measure.CPU}, []string{""}},
+	{"Memory usage", []measure.Figure{measure.MemoryInUse}, []string{""}},
 }
 
 // targetCharts returns the charts of a target. The chart of a metric that was not measured has no lines.
@@ -80,8 +80,8 @@ func targetCharts(t *report.Target, r *report.Report) []chart {
 // curve is the time series of one metric.
 type curve struct {
 	name  string
-	of    guard.Figure
-	steps []guard.Step
+	of    measure.Figure
+	steps []measure.Step
 }
 
 func (c curve) peak() (highest float64) {
@@ -104,11 +104,11 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 	for i, c := range curves {
 		if path := a.path(c.steps, c.of); path != "" {
 			d.Lines = append(d.Lines, line{c.name, string('a' + rune(i)), path})
-			d.Label += "; " + strings.TrimSpace(c.name+" at most "+of.Text(guard.Figures{of: c.peak()}))
+			d.Label += "; " + strings.TrimSpace(c.name+" at most "+of.Text(measure.Figures{of: c.peak()}))
 		}
 	}
 	for _, share := range []float64{0, 0.5, 1} {
-		d.Up = append(d.Up, tick{coordinate(a.y(a.top * share)), of.Text(guard.Figures{of: a.top * share})})
+		d.Up = append(d.Up, tick{coordinate(a.y(a.top * share)), of.Text(measure.Figures{of: a.top * share})})
 	}
 	d.Along = a.timeTicks()
 	return d
@@ -128,7 +128,7 @@ func (a axis) y(v float64) float64 {
 
 // path draws each step as a horizontal line, because its value is an average over the step. Periods
 // without measurements appear as gaps.
-func (a axis) path(steps []guard.Step, f guard.Figure) string {
+func (a axis) path(steps []measure.Step, f measure.Figure) string {
 	var b strings.Builder
 	until := math.Inf(-1)
 	for _, s := range steps {
@@ -187,9 +187,9 @@ func formatOffset(s float64) string {
 
 // ceiling rounds v up to a round number for the top of the y axis, of which v fills at least three quarters. Memory
 // uses binary units.
-func ceiling(f guard.Figure, v float64) float64 {
+func ceiling(f measure.Figure, v float64) float64 {
 	unit := 1.0
-	if f == guard.MemoryInUse {
+	if f == measure.MemoryInUse {
 		for v/unit >= 1000 {
 			unit *= 1024
 		}

@@ -12,7 +12,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -174,8 +174,8 @@ func targetSection(r *report.Report, t report.Target) g.Node {
 // targetFigures compares the averages before, during and after the fault.
 func targetFigures(t *report.Target) g.Node {
 	var rows g.Group
-	for _, f := range slices.Concat([]guard.Figure{guard.Rate, guard.P50, guard.P99, guard.Errors, guard.Abandoned}, report.LoadFigures(),
-		[]guard.Figure{guard.DiskReads, guard.RoundTrip, guard.Retransmissions, guard.Resets, guard.FailedConnects, guard.Lag, guard.Connections, guard.CPU, guard.MemoryInUse}) {
+	for _, f := range slices.Concat([]measure.Figure{measure.Rate, measure.P50, measure.P99, measure.Errors, measure.Abandoned}, report.LoadFigures(),
+		[]measure.Figure{measure.DiskReads, measure.RoundTrip, measure.Retransmissions, measure.Resets, measure.FailedConnects, measure.Lag, measure.Connections, measure.CPU, measure.MemoryInUse}) {
 		_, b := t.Before.Least(f)
 		_, d := t.During.Least(f)
 		_, a := t.After.Least(f)

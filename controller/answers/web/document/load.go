@@ -3,24 +3,24 @@ package document
 import (
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // loadChart stacks the wait classes. It has no lines if the agent did not split any time.
 func loadChart(t *report.Target, a axis, lasted float64) chart {
-	totals := make([]guard.Step, len(t.Steps))
+	totals := make([]measure.Step, len(t.Steps))
 	for i, s := range t.Steps {
-		totals[i] = guard.Step{At: s.At, Seconds: s.Seconds, Figures: guard.Figures{guard.Load: 0}}
+		totals[i] = measure.Step{At: s.At, Seconds: s.Seconds, Figures: measure.Figures{measure.Load: 0}}
 		for _, f := range report.LoadFigures() {
-			totals[i].Figures[guard.Load] += s.Figures[f]
+			totals[i].Figures[measure.Load] += s.Figures[f]
 		}
-		a.top = max(a.top, totals[i].Figures[guard.Load])
+		a.top = max(a.top, totals[i].Figures[measure.Load])
 	}
-	d := a.chart("Load by wait class", lasted, curve{of: guard.Load, steps: totals})
+	d := a.chart("Load by wait class", lasted, curve{of: measure.Load, steps: totals})
 	d.Label, d.Lines = strings.Join(t.Changed(report.LoadFigures()...), "; "), nil
-	a.top = ceiling(guard.Load, a.top)
+	a.top = ceiling(measure.Load, a.top)
 	for i, area := range (Plot{a}).Stack(t.Steps, report.LoadFigures()) {
 		if class := state.WaitClasses()[i]; area != "" {
 			d.Lines = append(d.Lines, line{class.Label(), "area " + string(class), area})

@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 )
 
 // Plot draws the shapes of a chart, as SVG paths, for a page that has axes of its own.
 type Plot struct{ axis axis }
 
 // NewPlot returns a Plot for the steps from 0 to length seconds. Its top is a round value of at least peak.
-func NewPlot(length float64, unit guard.Figure, peak float64) Plot {
+func NewPlot(length float64, unit measure.Figure, peak float64) Plot {
 	return Plot{axis{to: length, top: ceiling(unit, peak)}}
 }
 
@@ -24,10 +24,10 @@ func (Plot) ViewBox() string {
 }
 
 // Line returns the path of a metric, or "" if it was not measured.
-func (p Plot) Line(steps []guard.Step, f guard.Figure) string { return p.axis.path(steps, f) }
+func (p Plot) Line(steps []measure.Step, f measure.Figure) string { return p.axis.path(steps, f) }
 
 // Stack returns an area for each metric, on top of those before it. That of a metric without a positive value is "".
-func (p Plot) Stack(steps []guard.Step, figures []guard.Figure) (areas []string) {
+func (p Plot) Stack(steps []measure.Step, figures []measure.Figure) (areas []string) {
 	a, below := p.axis, make([]float64, len(steps))
 	for _, f := range figures {
 		var b strings.Builder

@@ -6,16 +6,16 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // The lines of a trend's chart, in addition to the daily peak.
 const (
-	capacityFigure guard.Figure = "capacity"
-	expectedFigure guard.Figure = "expected"
-	earliestFigure guard.Figure = "earliest"
-	latestFigure   guard.Figure = "latest"
+	capacityFigure measure.Figure = "capacity"
+	expectedFigure measure.Figure = "expected"
+	earliestFigure measure.Figure = "earliest"
+	latestFigure   measure.Figure = "latest"
 )
 
 func capacityCharts(result *query.Capacity) g.Node {
@@ -36,12 +36,12 @@ func trendChart(history query.UsageHistory, now time.Time) chart {
 
 	c := chart{
 		title: history.Name + ", " + string(history.Resource),
-		unit:  guard.MemoryInUse,
+		unit:  measure.MemoryInUse,
 	}
 
 	scale := 1.0
 	if history.Resource == query.ResourceCPU {
-		c.unit = guard.CPU
+		c.unit = measure.CPU
 		scale = 0.001
 	}
 
@@ -61,7 +61,7 @@ func trendChart(history query.UsageHistory, now time.Time) chart {
 
 	capacity := scale * float64(history.Usage.Capacity)
 	level := scale * float64(history.Usage.Peak)
-	dates := map[guard.Figure]time.Time{
+	dates := map[measure.Figure]time.Time{
 		expectedFigure: outlook.Expected,
 		earliestFigure: outlook.Earliest,
 		latestFigure:   outlook.Latest,
@@ -69,7 +69,7 @@ func trendChart(history query.UsageHistory, now time.Time) chart {
 
 	for i := range int(c.view.length()/day) + 1 {
 		start := time.Duration(i) * day
-		figures := guard.Figures{capacityFigure: capacity}
+		figures := measure.Figures{capacityFigure: capacity}
 
 		if i < len(history.Values) && history.Values[i] > 0 {
 			figures[c.unit] = scale * float64(history.Values[i])
@@ -82,7 +82,7 @@ func trendChart(history query.UsageHistory, now time.Time) chart {
 			}
 		}
 
-		c.steps = append(c.steps, guard.Step{
+		c.steps = append(c.steps, measure.Step{
 			At:      start.Seconds(),
 			Seconds: day.Seconds(),
 			Figures: figures,
@@ -92,7 +92,7 @@ func trendChart(history query.UsageHistory, now time.Time) chart {
 	return c
 }
 
-func lineOf(figure guard.Figure, name, class string) series {
+func lineOf(figure measure.Figure, name, class string) series {
 	return series{
 		figure: figure,
 		name:   name,

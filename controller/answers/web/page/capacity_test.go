@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/query/querytest"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -40,9 +40,9 @@ func growingVolume() query.UsageHistory {
 func TestTrendChartContinuesThePeaksToTheCapacity(t *testing.T) {
 	steps := trendChart(growingVolume(), capacityTime).steps
 
-	require.EqualValues(t, 70<<30, steps[69].Figures[guard.MemoryInUse])
+	require.EqualValues(t, 70<<30, steps[69].Figures[measure.MemoryInUse])
 	require.NotContains(t, steps[69].Figures, expectedFigure)
-	require.NotContains(t, steps[70].Figures, guard.MemoryInUse)
+	require.NotContains(t, steps[70].Figures, measure.MemoryInUse)
 	require.EqualValues(t, 85<<30, steps[85].Figures[expectedFigure])
 	require.EqualValues(t, 88<<30, steps[85].Figures[earliestFigure])
 	require.NotContains(t, steps[85].Figures, latestFigure, "it lies beyond the horizon")

@@ -11,13 +11,13 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 )
 
 // series is one metric of a chart. class selects its color.
 type series struct {
-	figure      guard.Figure
+	figure      measure.Figure
 	name, class string
 }
 
@@ -28,9 +28,9 @@ type chart struct {
 	title        string
 	areas, lines []series
 	// unit is the metric that sets the format, and is compared with earlier.
-	unit guard.Figure
+	unit measure.Figure
 	// The At of a step counts from the start of the view.
-	steps, earlier []guard.Step
+	steps, earlier []measure.Step
 	wide           bool
 	marks          g.Node
 }
@@ -44,7 +44,7 @@ func shape(name, class string, content g.Node, attributes ...string) g.Node {
 	return g.El(name, all)
 }
 
-func peak(steps []guard.Step, f guard.Figure) (highest float64) {
+func peak(steps []measure.Step, f measure.Figure) (highest float64) {
 	for _, s := range steps {
 		highest = max(highest, s.Figures[f])
 	}
@@ -75,7 +75,7 @@ func (c chart) draw() g.Node {
 	for _, s := range c.lines {
 		top = max(top, peak(c.steps, s.figure))
 	}
-	if c.unit != guard.P99 && c.unit != meanLatency && c.unit != guard.RoundTrip && c.unit != guard.Lag {
+	if c.unit != measure.P99 && c.unit != meanLatency && c.unit != measure.RoundTrip && c.unit != measure.Lag {
 		top = max(top, 0.004) // numbers without a unit have three decimals
 	}
 	plot := document.NewPlot(c.view.length().Seconds(), c.unit, top)
@@ -105,7 +105,7 @@ func (c chart) paths(plot document.Plot) (paths, legend g.Group) {
 			legend = append(legend, h.Span(h.I(h.Class(s.class)), g.Text(s.name)))
 		}
 	}
-	var stacked []guard.Figure
+	var stacked []measure.Figure
 	for _, s := range c.areas {
 		stacked = append(stacked, s.figure)
 	}

@@ -11,7 +11,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -122,21 +122,21 @@ func (p comparisonReport) whatChanged() g.Node {
 }
 
 // stepsIn returns the points that overlap a span, with times from its start.
-func (p comparisonReport) stepsIn(span query.Span) []guard.Step {
-	var steps []guard.Step
+func (p comparisonReport) stepsIn(span query.Span) []measure.Step {
+	var steps []measure.Step
 	for _, point := range p.report.Series {
 		if !point.To.After(span.From) || !point.From.Before(span.To) {
 			continue
 		}
 
-		figures := guard.Figures{guard.Rate: point.CallsPerSecond}
+		figures := measure.Figures{measure.Rate: point.CallsPerSecond}
 		if point.OwnSeconds >= 0 {
 			figures[meanLatency] = point.OwnSeconds
 		}
 		if point.ErrorsPerSecond >= 0 {
-			figures[guard.Errors] = point.ErrorsPerSecond
+			figures[measure.Errors] = point.ErrorsPerSecond
 		}
-		steps = append(steps, guard.Step{At: point.From.Sub(span.From).Seconds(), Seconds: point.Length().Seconds(), Figures: figures})
+		steps = append(steps, measure.Step{At: point.From.Sub(span.From).Seconds(), Seconds: point.Length().Seconds(), Figures: figures})
 	}
 	return steps
 }
@@ -156,8 +156,8 @@ func (p comparisonReport) charts() g.Node {
 	var drawn g.Group
 	for _, s := range []series{
 		{meanLatency, "Own time per call", "a"},
-		{guard.Rate, "Calls per second", "a"},
-		{guard.Errors, "Errors per second", "a"},
+		{measure.Rate, "Calls per second", "a"},
+		{measure.Errors, "Errors per second", "a"},
 	} {
 		c := base
 		c.title = s.name

@@ -9,7 +9,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -100,10 +100,10 @@ func heatChart(axis view, rows []heatRow) chart {
 	c := chart{view: axis}
 	length := axis.length().Seconds() / float64(len(rows[0].values))
 	for i := range rows[0].values {
-		c.steps = append(c.steps, guard.Step{At: float64(i) * length, Seconds: length, Figures: guard.Figures{}})
+		c.steps = append(c.steps, measure.Step{At: float64(i) * length, Seconds: length, Figures: measure.Figures{}})
 	}
 	for _, row := range rows {
-		figure := guard.Figure("shard " + row.label)
+		figure := measure.Figure("shard " + row.label)
 		c.lines = append(c.lines, series{figure: figure, name: row.label})
 		for i, v := range row.values {
 			if v >= 0 {

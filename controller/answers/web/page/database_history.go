@@ -6,21 +6,21 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // atGateways is the figure for the same metric, measured at the gateways.
-func atGateways(f guard.Figure) guard.Figure { return f + " at the gateways" }
+func atGateways(f measure.Figure) measure.Figure { return f + " at the gateways" }
 
 // seriesSteps converts the series of the shards and of the gateways.
-func (p databasePage) seriesSteps() (steps []guard.Step) {
-	add := func(f guard.Figure, values []float32) {
+func (p databasePage) seriesSteps() (steps []measure.Step) {
+	add := func(f measure.Figure, values []float32) {
 		length := p.To.Sub(p.From).Seconds() / float64(len(values))
 		for i, v := range values {
 			if i == len(steps) {
-				steps = append(steps, guard.Step{At: float64(i) * length, Seconds: length, Figures: guard.Figures{}})
+				steps = append(steps, measure.Step{At: float64(i) * length, Seconds: length, Figures: measure.Figures{}})
 			}
 			if v >= 0 {
 				steps[i].Figures[f] = float64(v)
@@ -31,7 +31,7 @@ func (p databasePage) seriesSteps() (steps []guard.Step) {
 		if s == nil {
 			continue
 		}
-		for f, values := range map[guard.Figure][]float32{guard.Rate: s.Calls, meanLatency: s.Latency, guard.Errors: s.Errors} {
+		for f, values := range map[measure.Figure][]float32{measure.Rate: s.Calls, meanLatency: s.Latency, measure.Errors: s.Errors} {
 			if s == p.GatewaySeries && p.ShardSeries != nil {
 				f = atGateways(f)
 			}
@@ -51,14 +51,14 @@ func (p databasePage) traffic() g.Node {
 		return h.Section(h.Class("card"), p.toolbar(), empty("No statements were measured in this period."))
 	}
 	axis, steps := p.between(p.From, p.To), p.seriesSteps()
-	chartOf := func(title string, f guard.Figure) chart {
+	chartOf := func(title string, f measure.Figure) chart {
 		lines := []series{{f, where, "a"}}
 		if p.ShardSeries != nil && p.GatewaySeries != nil {
 			lines = append(lines, series{atGateways(f), "gateways", "b"})
 		}
 		return chart{view: axis, title: title, unit: f, lines: lines, steps: steps, marks: p.changeMarks(axis, false)}
 	}
-	calls := chartOf("Calls per second", guard.Rate)
+	calls := chartOf("Calls per second", measure.Rate)
 	calls.wide, calls.marks = true, g.Group{p.incidentMarks(axis), p.changeMarks(axis, true)}
 	small := func(c chart) g.Node {
 		if drawn := c.draw(); drawn != nil {
@@ -72,7 +72,7 @@ func (p databasePage) traffic() g.Node {
 	}
 	return h.Section(h.Class("card traffic"), p.toolbar(), activitySummary(main.Total, where), small(calls),
 		h.Div(h.Class("small-charts"),
-			small(chartOf("Mean latency", meanLatency)), small(chartOf("Errors per second", guard.Errors))),
+			small(chartOf("Mean latency", meanLatency)), small(chartOf("Errors per second", measure.Errors))),
 		note("The sums have the members that were measured. Bars mark incidents, and vertical lines failovers and changes."))
 }
 

@@ -8,7 +8,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -80,7 +80,7 @@ func lagText(m query.Member) string {
 	case m.LagSeconds != nil:
 		return "lag " + seconds(*m.LagSeconds)
 	case m.LagBytes != nil:
-		return "lag " + valueText(guard.MemoryInUse, float64(*m.LagBytes))
+		return "lag " + valueText(measure.MemoryInUse, float64(*m.LagBytes))
 	case m.Role == state.RoleReplica:
 		return "lag unknown"
 	}

@@ -11,7 +11,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -179,7 +179,7 @@ func (e experiment) targets(instances []query.InstanceState) g.Node {
 		if e.finished() {
 			row = append(row, textCell(rollbackOf(target)))
 		} else {
-			row = append(row, figureCell(&instance, guard.Rate, 0), figureCell(&instance, guard.P99, 0), figureCell(&instance, guard.Errors, 0))
+			row = append(row, figureCell(&instance, measure.Rate, 0), figureCell(&instance, measure.P99, 0), figureCell(&instance, measure.Errors, 0))
 		}
 		t.add(row...)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/faultspec"
@@ -36,12 +36,12 @@ func bank() page.Fleet {
 		f.Instances = append(f.Instances, query.InstanceState{
 			Namespace: namespace, Cluster: cluster, Pod: fmt.Sprintf("%s-postgresql-%d", cluster, i), Role: role, Engine: "postgresql", Node: fmt.Sprintf("db-host-%d", i+1),
 			CPULimit: 4, MemoryLimit: 16 << 30,
-			Figures: guard.Figures{guard.Rate: 1200 + 100*float64(i), guard.P99: 0.0042 * float64(i+1), guard.Errors: 0, guard.CPU: 1.3, guard.MemoryInUse: 11 << 30, guard.Lag: 0.2 * float64(i)},
+			Figures: measure.Figures{measure.Rate: 1200 + 100*float64(i), measure.P99: 0.0042 * float64(i+1), measure.Errors: 0, measure.CPU: 1.3, measure.MemoryInUse: 11 << 30, measure.Lag: 0.2 * float64(i)},
 		})
 		return &f.Instances[len(f.Instances)-1]
 	}
 	lost := add("core-banking", "orders", 0, "replica")
-	lost.Trouble, lost.Figures = `the agent on node "db-host-1" knows no instance in pod "orders-postgresql-0" yet`, guard.Figures{}
+	lost.Trouble, lost.Figures = `the agent on node "db-host-1" knows no instance in pod "orders-postgresql-0" yet`, measure.Figures{}
 	add("core-banking", "ledger", 1, "replica").Faults = []string{"net-delay"}
 	add("core-banking", "ledger", 0, "primary")
 	add("core-banking", "ledger", 2, "replica")
@@ -165,13 +165,13 @@ func drills(t *testing.T) *storedDrills {
 
 func run(lasted, p99 float64) *report.Report {
 	r := &report.Report{Began: noon, From: -120, To: lasted + 60, Lasted: lasted, Hits: 4711, Plan: report.Plan{Fault: "net-delay delay=300ms"}, Verdict: report.Verdict{Outcome: "recovered"}}
-	t := report.Target{Pod: "ledger-postgresql-1", Before: guard.Figures{guard.Rate: 1200, guard.P99: 0.004}, During: guard.Figures{guard.Rate: 300, guard.P99: p99}}
+	t := report.Target{Pod: "ledger-postgresql-1", Before: measure.Figures{measure.Rate: 1200, measure.P99: 0.004}, During: measure.Figures{measure.Rate: 300, measure.P99: p99}}
 	for at := r.From; at < r.To; at += 10 {
-		f := guard.Figures{guard.Rate: 1200, guard.P99: 0.004, guard.CPU: 1.2, guard.MemoryInUse: 11 << 30}
+		f := measure.Figures{measure.Rate: 1200, measure.P99: 0.004, measure.CPU: 1.2, measure.MemoryInUse: 11 << 30}
 		if at >= 0 && at < lasted {
-			f[guard.Rate], f[guard.P99] = 300, p99
+			f[measure.Rate], f[measure.P99] = 300, p99
 		}
-		t.Steps = append(t.Steps, guard.Step{At: at, Seconds: 10, Figures: f})
+		t.Steps = append(t.Steps, measure.Step{At: at, Seconds: 10, Figures: f})
 	}
 	r.Targets = []report.Target{t}
 	return r

@@ -11,7 +11,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -182,29 +182,29 @@ func instanceRow(i *query.InstanceState) g.Node {
 
 // loadCells returns the cells for the columns in loadTitles.
 func loadCells(i *query.InstanceState) []g.Node {
-	measured := func(f guard.Figure) g.Node {
+	measured := func(f measure.Figure) g.Node {
 		if _, ok := i.Figures[f]; !ok {
 			return g.Text("–")
 		}
 		return g.Text(f.Text(i.Figures))
 	}
-	return []g.Node{cpuCell(i), memoryCell(i), measured(guard.Rate), measured(guard.P99), measured(guard.Errors), measured(guard.Lag)}
+	return []g.Node{cpuCell(i), memoryCell(i), measured(measure.Rate), measured(measure.P99), measured(measure.Errors), measured(measure.Lag)}
 }
 
 func cpuCell(i *query.InstanceState) g.Node {
-	limit := guard.Figures{guard.CPU: i.CPULimit}
-	if _, ok := i.Figures[guard.CPU]; !ok {
+	limit := measure.Figures{measure.CPU: i.CPULimit}
+	if _, ok := i.Figures[measure.CPU]; !ok {
 		return g.Text("–")
 	}
-	return share(guard.CPU.Text(i.Figures), i.Figures[guard.CPU], i.CPULimit, guard.CPU.Text(limit))
+	return share(measure.CPU.Text(i.Figures), i.Figures[measure.CPU], i.CPULimit, measure.CPU.Text(limit))
 }
 
 func memoryCell(i *query.InstanceState) g.Node {
-	limit := guard.Figures{guard.MemoryInUse: i.MemoryLimit}
-	if _, ok := i.Figures[guard.MemoryInUse]; !ok {
+	limit := measure.Figures{measure.MemoryInUse: i.MemoryLimit}
+	if _, ok := i.Figures[measure.MemoryInUse]; !ok {
 		return g.Text("–")
 	}
-	return share(guard.MemoryInUse.Text(i.Figures), i.Figures[guard.MemoryInUse], i.MemoryLimit, guard.MemoryInUse.Text(limit))
+	return share(measure.MemoryInUse.Text(i.Figures), i.Figures[measure.MemoryInUse], i.MemoryLimit, measure.MemoryInUse.Text(limit))
 }
 
 // stateCell renders the active faults and the problem. If there are neither, it renders the text well.

@@ -9,7 +9,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -165,8 +165,8 @@ func (f Fleet) list() g.Node {
 			load.content = h.Div(h.Class("load "+healthOf(&i)), sparkline(i.Trend, top), h.Span(load.content))
 		}
 		t.add(cell{content: g.Group{name, h.Small(text(joined(i.Engine, i.Role, i.Grade, i.Node)))}}, healthCell(&i), load,
-			figureCell(&i, guard.Rate, 0), figureCell(&i, guard.P99, 0), figureCell(&i, guard.Errors, 0),
-			figureCell(&i, guard.CPU, i.CPULimit), figureCell(&i, guard.MemoryInUse, i.MemoryLimit), figureCell(&i, guard.Lag, 0))
+			figureCell(&i, measure.Rate, 0), figureCell(&i, measure.P99, 0), figureCell(&i, measure.Errors, 0),
+			figureCell(&i, measure.CPU, i.CPULimit), figureCell(&i, measure.MemoryInUse, i.MemoryLimit), figureCell(&i, measure.Lag, 0))
 	}
 	return h.Div(h.Class("fleet"), t.paged(f.request, rowsPerPage))
 }
@@ -184,8 +184,8 @@ func healthCell(i *query.InstanceState) cell {
 }
 
 // figureCell renders a current metric, and its limit unless that is 0.
-func figureCell(i *query.InstanceState, f guard.Figure, limit float64) cell {
-	if _, hidden := i.Figures[guard.ErrorsSeen]; hidden && f == guard.Errors {
+func figureCell(i *query.InstanceState, f measure.Figure, limit float64) cell {
+	if _, hidden := i.Figures[measure.ErrorsSeen]; hidden && f == measure.Errors {
 		return optionalCell(nil)
 	}
 	v, ok := i.Figures[f]

@@ -9,7 +9,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/sql/sqlformat"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 )
@@ -24,20 +24,20 @@ func number(v float64) string {
 	case v > 0 && v < 0.001:
 		return "<0.001"
 	}
-	return guard.Rate.Text(guard.Figures{guard.Rate: v})
+	return measure.Rate.Text(measure.Figures{measure.Rate: v})
 }
 
-func seconds(v float64) string { return guard.P99.Text(guard.Figures{guard.P99: v}) }
+func seconds(v float64) string { return measure.P99.Text(measure.Figures{measure.P99: v}) }
 
 func percentage(share float64) string { return number(math.Round(1000*share)/10) + "%" }
 
 // valueText formats a value in the unit of a metric.
-func valueText(f guard.Figure, v float64) string {
+func valueText(f measure.Figure, v float64) string {
 	switch f {
-	case meanLatency, atGateways(meanLatency), guard.P99, guard.Lag, guard.RoundTrip:
+	case meanLatency, atGateways(meanLatency), measure.P99, measure.Lag, measure.RoundTrip:
 		return seconds(v)
-	case guard.MemoryInUse:
-		return f.Text(guard.Figures{f: v})
+	case measure.MemoryInUse:
+		return f.Text(measure.Figures{f: v})
 	}
 	return number(v)
 }

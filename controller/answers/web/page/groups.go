@@ -9,19 +9,19 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
 // aggregate aggregates instances. Rates, CPU and memory are sums, and latency and lag are maximums. The
 // result has a limit only if every instance has one.
 func aggregate(all []query.InstanceState) query.InstanceState {
-	sum := query.InstanceState{Figures: guard.Figures{}}
+	sum := query.InstanceState{Figures: measure.Figures{}}
 	cpu, memory := true, true
 	for i := range all {
 		x := &all[i]
 		for f, v := range x.Figures {
-			if f == guard.P99 || f == guard.Lag {
+			if f == measure.P99 || f == measure.Lag {
 				sum.Figures[f] = max(sum.Figures[f], v)
 			} else {
 				sum.Figures[f] += v

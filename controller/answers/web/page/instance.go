@@ -11,7 +11,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	verdicts "github.com/mooring-dev/mooring/agent/api/verdict"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -38,7 +38,7 @@ type instancePage struct {
 	period              *query.PodPeriod
 	shown, earlier      query.Instance
 	reply               *agentpb.DiagnoseReply
-	steps, earlierSteps []guard.Step
+	steps, earlierSteps []measure.Step
 	// comparison is the verdict against the earlier period, or nil.
 	comparison g.Node
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/cmd/test/kit/browser"
 	"github.com/mooring-dev/mooring/controller/answers/web/page"
 	"github.com/mooring-dev/mooring/controller/api/query"
@@ -21,7 +21,7 @@ func largeFleet(_ context.Context, f *page.Fleet) error {
 	for i := range 600 {
 		x := query.InstanceState{
 			Namespace: "shop", Pod: fmt.Sprint("db-", i), Database: fmt.Sprint("d", i/2), Health: "ok",
-			Trend: []float32{float32(600 - i)}, Figures: guard.Figures{guard.MemoryInUse: float64(i << 20)},
+			Trend: []float32{float32(600 - i)}, Figures: measure.Figures{measure.MemoryInUse: float64(i << 20)},
 		}
 		switch {
 		case i < 7:

@@ -11,16 +11,16 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
 // Metrics that reports do not have.
 const (
-	totalLoad   guard.Figure = "load"
-	meanLatency guard.Figure = "meanSeconds"
-	cpuLimit    guard.Figure = "cpuLimitCores"
+	totalLoad   measure.Figure = "load"
+	meanLatency measure.Figure = "meanSeconds"
+	cpuLimit    measure.Figure = "cpuLimitCores"
 )
 
 func waitSeries() (all []series) {
@@ -29,14 +29,14 @@ func waitSeries() (all []series) {
 		if class == state.WaitAsleep {
 			name += " (lock or other wait)"
 		}
-		all = append(all, series{guard.Load + guard.Figure(class), name, "area " + string(class)})
+		all = append(all, series{measure.Load + measure.Figure(class), name, "area " + string(class)})
 	}
 	return all
 }
 
 // stepsOf converts the steps of a reply. Their load includes running statements, so that a chart shows a lock wait
 // while it lasts.
-func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []guard.Step) {
+func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []measure.Step) {
 	history := proto.CloneOf(&agentpb.HistoryReply{Steps: r.GetSteps()})
 	for _, s := range history.Steps {
 		s.TimeSplit = cmp.Or(s.GetLoad(), s.GetTimeSplit())
@@ -61,21 +61,21 @@ func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []
 }
 
 // summarize returns the average of a metric where it was measured. Percentiles have none, so it returns the highest.
-func summarize(steps []guard.Step, f guard.Figure) (_ float64, known bool) {
+func summarize(steps []measure.Step, f measure.Figure) (_ float64, known bool) {
 	var sum, weights float64
 	for _, s := range steps {
-		if _, hidden := s.Figures[guard.ErrorsSeen]; hidden && f == guard.Errors {
+		if _, hidden := s.Figures[measure.ErrorsSeen]; hidden && f == measure.Errors {
 			return 0, false
 		}
 		if v, ok := s.Figures[f]; ok {
 			weight := s.Seconds
 			if f == meanLatency {
-				weight *= s.Figures[guard.Rate]
+				weight *= s.Figures[measure.Rate]
 			}
 			sum, weights = sum+v*weight, weights+weight
 		}
 	}
-	if f == guard.P99 {
+	if f == measure.P99 {
 		return peak(steps, f), weights > 0
 	}
 	return sum / weights, weights > 0
@@ -83,14 +83,14 @@ func summarize(steps []guard.Step, f guard.Figure) (_ float64, known bool) {
 
 // overPeriod is summarize, but takes the rates of a statement from its totals, as the table does. Its steps cover
 // only the time in which it was among the heaviest.
-func (p *instancePage) overPeriod(r *agentpb.DiagnoseReply, steps []guard.Step, f guard.Figure) (_ float64, known bool) {
+func (p *instancePage) overPeriod(r *agentpb.DiagnoseReply, steps []measure.Step, f measure.Figure) (_ float64, known bool) {
 	if p.digest != "" && len(r.GetDigests()) > 0 {
 		switch d := r.GetDigests()[0]; f {
 		case totalLoad:
 			return d.GetLoad(), true
-		case guard.Rate:
+		case measure.Rate:
 			return d.GetCallsPerSecond(), true
-		case guard.Errors:
+		case measure.Errors:
 			return d.GetErrorsPerSecond(), d.ErrorsPerSecond != nil
 		}
 	}
@@ -98,7 +98,7 @@ func (p *instancePage) overPeriod(r *agentpb.DiagnoseReply, steps []guard.Step, 
 }
 
 func (p *instancePage) summary() g.Node {
-	one := func(f guard.Figure, label, suffix string) g.Node {
+	one := func(f measure.Figure, label, suffix string) g.Node {
 		v, known := p.overPeriod(p.reply, p.steps, f)
 		if !known {
 			return h.Div(h.Dt(g.Text(label)), h.Dd(h.Small(g.Text("unknown"))))
@@ -113,9 +113,9 @@ func (p *instancePage) summary() g.Node {
 		limit = " of " + number(cores)
 	}
 	return h.Dl(h.Class("summary"),
-		one(totalLoad, "Average load", ""), one(guard.Rate, "Calls/s", ""), one(meanLatency, "Mean latency", ""),
-		one(guard.P99, "Highest p99", ""), one(guard.Errors, "Errors/s", ""),
-		g.If(p.digest == "", one(guard.CPU, "CPU cores", limit)),
+		one(totalLoad, "Average load", ""), one(measure.Rate, "Calls/s", ""), one(meanLatency, "Mean latency", ""),
+		one(measure.P99, "Highest p99", ""), one(measure.Errors, "Errors/s", ""),
+		g.If(p.digest == "", one(measure.CPU, "CPU cores", limit)),
 	)
 }
 
@@ -154,19 +154,19 @@ func empty(message string) g.Node { return h.P(h.Class("empty"), g.Text(message)
 
 // metrics renders the small charts, and names those that would be flat or empty.
 func (p *instancePage) metrics() g.Node {
-	simple := func(title string, f guard.Figure) chart { return p.chart(title, series{f, "selected", "a"}) }
+	simple := func(title string, f measure.Figure) chart { return p.chart(title, series{f, "selected", "a"}) }
 	charts := []chart{
-		simple("Calls per second", guard.Rate),
-		p.chart("Latency", series{guard.P99, "p99", "a"}, series{meanLatency, "mean", "b"}),
-		simple("Errors per second", guard.Errors),
+		simple("Calls per second", measure.Rate),
+		p.chart("Latency", series{measure.P99, "p99", "a"}, series{meanLatency, "mean", "b"}),
+		simple("Errors per second", measure.Errors),
 	}
 	if p.digest == "" {
 		charts = append(charts,
-			p.chart("CPU cores", series{guard.CPU, "used", "a"}, series{cpuLimit, "limit", "limit"}),
-			simple("Memory", guard.MemoryInUse), simple("Connections", guard.Connections),
-			simple("Replication lag", guard.Lag), simple("Client round-trip time", guard.RoundTrip),
-			simple("Retransmissions per second", guard.Retransmissions), simple("Resets per second", guard.Resets),
-			simple("Failed connects per second", guard.FailedConnects))
+			p.chart("CPU cores", series{measure.CPU, "used", "a"}, series{cpuLimit, "limit", "limit"}),
+			simple("Memory", measure.MemoryInUse), simple("Connections", measure.Connections),
+			simple("Replication lag", measure.Lag), simple("Client round-trip time", measure.RoundTrip),
+			simple("Retransmissions per second", measure.Retransmissions), simple("Resets per second", measure.Resets),
+			simple("Failed connects per second", measure.FailedConnects))
 	}
 	var drawn g.Group
 	var zero, unknown []string

@@ -11,7 +11,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/ordering"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -118,8 +118,8 @@ func nodeCard(n *query.NodeState) g.Node {
 }
 
 func numaNodeCard(z query.NUMANodeState) g.Node {
-	used := valueText(guard.MemoryInUse, z.Total-z.Free)
-	total := valueText(guard.MemoryInUse, z.Total)
+	used := valueText(measure.MemoryInUse, z.Total-z.Free)
+	total := valueText(measure.MemoryInUse, z.Total)
 	share := strconv.FormatFloat(1-z.Free/max(z.Total, 1), 'f', 3, 64)
 	return h.Div(h.Class("zone"),
 		h.Small(g.Textf("NUMA node %d, CPUs %s, %s of %s in use", z.ID, z.CPUs, used, total)),

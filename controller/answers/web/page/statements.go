@@ -10,7 +10,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -28,11 +28,11 @@ func (v view) statementLink(digest, sql string) g.Node {
 }
 
 // waitsOf returns the share of each wait class in a digest's load.
-func waitsOf(d *agentpb.DigestLoad) guard.Figures {
+func waitsOf(d *agentpb.DigestLoad) measure.Figures {
 	f := stepsOf(&agentpb.DiagnoseReply{Steps: []*agentpb.HistoryStep{{
 		Length: durationpb.New(time.Second), Statements: true, Load: d.GetLoadSplit(), TimeSplit: d.GetTimeSplit(),
 	}}}, time.Time{}, nil)[0].Figures
-	shares := guard.Figures{}
+	shares := measure.Figures{}
 	for _, w := range waitSeries() {
 		if f[w.figure] > 0 {
 			shares[w.figure] = f[w.figure] / f[totalLoad]

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/mooring-dev/mooring/agent/api/guard"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/controller/answers/web/document"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/report"
@@ -38,9 +38,9 @@ func (s *site) drilled(names ...string) {
 			}
 		})
 		_, data, err := report.New(e, ended.Time, nil, func(*v1alpha1.ChaosTargetStatus) report.Memory {
-			return report.Memory{Steps: []guard.Measured{
-				{Start: began.Add(-time.Minute), Step: guard.Step{Seconds: 60, Figures: guard.Figures{guard.Rate: 800}}},
-				{Start: began.Time, Step: guard.Step{Seconds: 60, Figures: guard.Figures{guard.Rate: 100 * float64(i+1)}}},
+			return report.Memory{Steps: []measure.Measured{
+				{Start: began.Add(-time.Minute), Step: measure.Step{Seconds: 60, Figures: measure.Figures{measure.Rate: 800}}},
+				{Start: began.Time, Step: measure.Step{Seconds: 60, Figures: measure.Figures{measure.Rate: 100 * float64(i+1)}}},
 			}}
 		}).Pack(document.WriteExperiment)
 		require.NoError(s, err)
