@@ -1,17 +1,12 @@
 package trends
 
 import (
-	"cmp"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 )
-
-// maxBaselineBytes limits the sketches of one ConfigMap, so that they cannot displace its trends.
-const maxBaselineBytes = 384 << 10
 
 // Member is a pod of a shard. A policy that is created again has new members.
 type Member struct {
@@ -20,8 +15,8 @@ type Member struct {
 	Pod       string    `json:"pod"`
 }
 
-func (m Member) bucket() int {
-	return bucketOf(key{Namespace: m.Namespace, Pod: m.Pod})
+func (m Member) slot() int {
+	return slotOf(key{Namespace: m.Namespace, Pod: m.Pod})
 }
 
 // Baseline is the copy of what is usual for a member, for when its node is lost.
@@ -39,7 +34,7 @@ type baselines struct {
 	mu sync.Mutex
 	// byMember is nil until it has been loaded.
 	byMember map[Member]Baseline
-	changed  [buckets]bool
+	changed  [slots]bool
 }
 
 // Baselines returns the copies by member, or nil if they have not been loaded yet.
@@ -66,12 +61,12 @@ func (s *Store) UpdateBaselines(taken []Baseline, removed []Member) {
 
 	for _, x := range taken {
 		b.byMember[x.Member] = x
-		b.changed[x.Member.bucket()] = true
+		b.changed[x.Member.slot()] = true
 	}
 
 	for _, m := range removed {
 		delete(b.byMember, m)
-		b.changed[m.bucket()] = true
+		b.changed[m.slot()] = true
 	}
 }
 
@@ -80,42 +75,27 @@ func (b *baselines) reset(byMember map[Member]Baseline) {
 	defer b.mu.Unlock()
 
 	b.byMember = byMember
-	b.changed = [buckets]bool{}
+	b.changed = [slots]bool{}
 }
 
-// markChanged adds the buckets that have changed since the last call to unsaved.
-func (b *baselines) markChanged(unsaved *[buckets]bool) {
+// markChanged adds the slots that have changed since the last call to unsaved.
+func (b *baselines) markChanged(unsaved *[slots]bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	for bucket, changed := range b.changed {
-		unsaved[bucket] = unsaved[bucket] || changed
+	for slot, changed := range b.changed {
+		unsaved[slot] = unsaved[slot] || changed
 	}
-	b.changed = [buckets]bool{}
+	b.changed = [slots]bool{}
 }
 
-// of returns the latest copies of a bucket that fit in it.
-func (b *baselines) of(bucket int) []Baseline {
+func (b *baselines) bySlot() (all [slots][]Baseline) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	var all []Baseline
 	for m, x := range b.byMember {
-		if m.bucket() == bucket {
-			all = append(all, x)
-		}
-	}
-
-	slices.SortFunc(all, func(x, y Baseline) int {
-		return cmp.Or(y.Taken.Compare(x.Taken), cmp.Compare(x.Member.Pod, y.Member.Pod))
-	})
-
-	size := 0
-	for i, x := range all {
-		size += len(x.Sketch)
-		if size > maxBaselineBytes {
-			return all[:i]
-		}
+		slot := m.slot()
+		all[slot] = append(all[slot], x)
 	}
 
 	return all

@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -19,8 +18,11 @@ import (
 )
 
 const (
-	// buckets is the number of ConfigMaps. The controller's Role lists their names, so that it can read no others.
+	// Each shard and each baseline has one of the slots. The slots of a bucket share a ConfigMap until that is full, and
+	// then have one each. The controller's Role lists all their names, so that it can read no others.
 	buckets = 32
+	slots   = 16 * buckets
+
 	dataKey = "shards.json.gz"
 	// baselinesKey is absent if a ConfigMap has no baselines.
 	baselinesKey = "baselines.json.gz"
@@ -28,137 +30,154 @@ const (
 	maxDecoded = 32 << 20
 )
 
-// ConfigMapNames returns the names of the ConfigMaps that store the trends. One exists only once it has a shard.
+// A layout says where the slots of a bucket are stored.
+type layout int
+
+const (
+	whole layout = iota
+	// splitting means that the ConfigMap of the bucket's first slot still has data of the others.
+	splitting
+	split
+)
+
+// ConfigMapNames returns the names of the ConfigMaps that can store the trends. One exists only once it is needed.
 func ConfigMapNames() []string {
-	names := make([]string, buckets)
+	names := make([]string, slots)
 	for i := range names {
-		names[i] = fmt.Sprintf("mooring-trends-%02d", i)
+		names[i] = configMapName(i)
 	}
 
 	return names
 }
 
-func bucketOf(k key) int {
-	text := k.Namespace + "/" + k.Policy + "/" + k.Cluster + "/" + k.Shard + "/" + k.Pod
-
-	return int(crc32.ChecksumIEEE([]byte(text)) % buckets)
+func configMapName(slot int) string {
+	return fmt.Sprintf("mooring-trends-%02d", slot)
 }
 
-func (s *Store) configMap(name string) *corev1.ConfigMap {
+func slotOf(k key) int {
+	return int(crc32.ChecksumIEEE([]byte(k.String())) % slots)
+}
+
+// slotsOf returns the slots of a bucket. The first has the bucket's number.
+func slotsOf(bucket int) (all []int) {
+	for slot := bucket; slot < slots; slot += buckets {
+		all = append(all, slot)
+	}
+
+	return all
+}
+
+func (s *Store) configMap(slot int) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
 		Namespace: s.Namespace,
-		Name:      name,
+		Name:      configMapName(slot),
 		Labels:    map[string]string{"app.kubernetes.io/part-of": "mooring"},
 	}}
 }
 
+// loaded is what the ConfigMaps have.
+type loaded struct {
+	shards    map[key]Shard
+	baselines map[Member]Baseline
+}
+
 // load fails unless it can read all ConfigMaps, because the next save would replace what it has missed.
 func (s *Store) load(ctx context.Context) (map[key]Shard, error) {
-	shards := map[key]Shard{}
-	byMember := map[Member]Baseline{}
+	all := loaded{shards: map[key]Shard{}, baselines: map[Member]Baseline{}}
 
-	for _, name := range ConfigMapNames() {
-		stored, copies, err := s.read(ctx, name)
+	for bucket := range buckets {
+		var err error
+
+		s.layout[bucket], err = s.loadBucket(ctx, bucket, all)
 		if err != nil {
 			return nil, err
 		}
 
-		for _, shard := range stored {
-			shards[shard.Key] = shard.analyze()
-		}
-
-		for _, x := range copies {
-			byMember[x.Member] = x
+		if s.layout[bucket] == splitting {
+			s.unsaved[bucket] = true
 		}
 	}
 
-	s.baselines.reset(byMember)
+	s.baselines.reset(all.baselines)
 
-	return shards, nil
+	return all.shards, nil
 }
 
-func (s *Store) read(ctx context.Context, name string) ([]Shard, []Baseline, error) {
+func (s *Store) loadBucket(ctx context.Context, bucket int, into loaded) (layout, error) {
+	result := split
+
+	for _, slot := range slotsOf(bucket) {
+		stored, err := s.read(ctx, slot)
+		if err != nil {
+			return whole, err
+		}
+
+		// A split starts with the second slot.
+		if stored == nil && slot == bucket+buckets {
+			return whole, nil
+		}
+
+		if stored == nil {
+			continue
+		}
+
+		shared, err := into.add(stored, slot)
+		if err != nil {
+			return whole, err
+		}
+
+		if shared {
+			result = splitting
+		}
+	}
+
+	return result, nil
+}
+
+// read returns nil if the ConfigMap does not exist.
+func (s *Store) read(ctx context.Context, slot int) (*corev1.ConfigMap, error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 
-	stored := s.configMap(name)
+	stored := s.configMap(slot)
 
 	err := s.Kube.Live.Get(ctx, client.ObjectKeyFromObject(stored), stored)
-	if apierrors.IsNotFound(err) {
-		return nil, nil, nil
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil, nil
+	case apierrors.IsForbidden(err):
+		return nil, fmt.Errorf("read ConfigMap %q: %w; check that the roles are from this release", stored.Name, err)
+	case err != nil:
+		return nil, fmt.Errorf("read ConfigMap %q: %w", stored.Name, err)
 	}
 
-	if err != nil {
-		return nil, nil, fmt.Errorf("read ConfigMap %q: %w", name, err)
-	}
+	return stored, nil
+}
 
+// add reports whether the ConfigMap of a slot has data of other slots. After an interrupted split, that data can be in
+// two ConfigMaps.
+func (l loaded) add(stored *corev1.ConfigMap, slot int) (shared bool, _ error) {
 	shards, err := decode[Shard](stored.BinaryData[dataKey])
 	if err != nil {
-		return nil, nil, fmt.Errorf("decode ConfigMap %q: %w; restore it from a backup, or delete it", name, err)
+		return false, fmt.Errorf("decode ConfigMap %q: %w; restore it from a backup, or delete it", stored.Name, err)
+	}
+
+	for _, shard := range shards {
+		l.shards[shard.Key] = shard.merged(l.shards[shard.Key]).analyze()
+		shared = shared || slotOf(shard.Key) != slot
 	}
 
 	// Baselines that are absent or damaged are taken again.
 	copies, _ := decode[Baseline](stored.BinaryData[baselinesKey])
-
-	return shards, copies, nil
-}
-
-func (s *Store) save(ctx context.Context, shards map[key]Shard) error {
-	s.baselines.markChanged(&s.unsaved)
-	if s.unsaved == [buckets]bool{} {
-		return nil
-	}
-
-	var contents [buckets][]Shard
-	for k, shard := range shards {
-		bucket := bucketOf(k)
-		contents[bucket] = append(contents[bucket], shard)
-	}
-
-	var failures error
-
-	for bucket, name := range ConfigMapNames() {
-		if !s.unsaved[bucket] {
-			continue
+	for _, x := range copies {
+		if !x.Taken.Before(l.baselines[x.Member].Taken) {
+			l.baselines[x.Member] = x
 		}
 
-		err := s.write(ctx, name, contents[bucket], s.baselines.of(bucket))
-		if err != nil {
-			failures = errors.Join(failures, fmt.Errorf("write ConfigMap %q: %w", name, err))
-			continue
-		}
-
-		s.unsaved[bucket] = false
+		shared = shared || x.Member.slot() != slot
 	}
 
-	return failures
-}
-
-func (s *Store) write(ctx context.Context, name string, shards []Shard, copies []Baseline) error {
-	data, err := encode(shards)
-	if err != nil {
-		return err
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
-	defer cancel()
-
-	stored := s.configMap(name)
-	stored.BinaryData = map[string][]byte{dataKey: data}
-
-	if len(copies) > 0 {
-		stored.BinaryData[baselinesKey], err = encode(copies)
-		if err != nil {
-			return err
-		}
-	}
-
-	err = s.Kube.Update(ctx, stored)
-	if apierrors.IsNotFound(err) {
-		return s.Kube.Create(ctx, stored)
-	}
-
-	return err
+	return shared, nil
 }
 
 func encode[T any](list []T) ([]byte, error) {

@@ -3,6 +3,7 @@ package trends
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -38,6 +39,10 @@ type key struct {
 	Pod       string `json:"pod,omitempty"`
 }
 
+func (k key) String() string {
+	return k.Namespace + "/" + k.Policy + "/" + k.Cluster + "/" + k.Shard + "/" + k.Pod
+}
+
 // Series has the daily peaks of one resource. The zero value has none.
 type Series struct {
 	FirstDay int32 `json:"firstDay"`
@@ -45,14 +50,19 @@ type Series struct {
 	Values []int32 `json:"values"`
 
 	// The rest is derived by analyze. unit converts a value to millicores or bytes.
-	unit   float64
-	days   int
-	growth forecast.Growth
+	unit float64
+	days int
+	// growth takes a millisecond, so it is computed when it is first needed.
+	growth func() forecast.Growth
 }
 
 // Growth is in millicores or bytes per second.
 func (s Series) Growth() forecast.Growth {
-	return s.growth
+	if s.growth == nil {
+		return forecast.Growth{}
+	}
+
+	return s.growth()
 }
 
 // Days returns the number of days that have data.
@@ -133,12 +143,30 @@ func (s Series) with(number, value int32) (Series, bool) {
 	return next, true
 }
 
+// merged returns a series with the higher value of each day.
+func (s Series) merged(other Series) Series {
+	for i, value := range other.Values {
+		s, _ = s.with(other.FirstDay+int32(i), value)
+	}
+
+	return s
+}
+
 func (s Series) analyze(unit float64) Series {
 	s.unit = unit
 
-	points := s.Points()
-	s.days = len(points)
-	s.growth = GrowthOf(points)
+	s.days = 0
+	for _, value := range s.Values {
+		if value > 0 {
+			s.days++
+		}
+	}
+
+	s.growth = nil
+	if s.days >= minDays {
+		days := s
+		s.growth = sync.OnceValue(func() forecast.Growth { return GrowthOf(days.Points()) })
+	}
 
 	return s
 }
@@ -194,7 +222,32 @@ func toMebibytes(bytes int64) int64 {
 	return (bytes + mebibyte - 1) / mebibyte
 }
 
-// analyze derives the growth of each series.
+// merged returns a shard with the rows of both.
+func (s Shard) merged(other Shard) Shard {
+	s.CPU = s.CPU.merged(other.CPU)
+	s.Memory = s.Memory.merged(other.Memory)
+
+	volumes := map[string]Series{}
+	maps.Copy(volumes, s.Volumes)
+	for name, series := range other.Volumes {
+		volumes[name] = volumes[name].merged(series)
+	}
+	s.Volumes = volumes
+
+	return s
+}
+
+// fit computes the growth of each series, so that no reader has to.
+func (s Shard) fit() {
+	s.CPU.Growth()
+	s.Memory.Growth()
+
+	for _, series := range s.Volumes {
+		series.Growth()
+	}
+}
+
+// analyze prepares the derived values of each series.
 func (s Shard) analyze() Shard {
 	s.CPU = s.CPU.analyze(1)
 	s.Memory = s.Memory.analyze(mebibyte)

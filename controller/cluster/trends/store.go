@@ -7,6 +7,7 @@ package trends
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"strings"
@@ -36,9 +37,12 @@ type Store struct {
 
 	current   atomic.Pointer[snapshot]
 	baselines baselines
-	// loaded and unsaved belong to the caller of Collect.
-	loaded  bool
-	unsaved [buckets]bool
+	// The rest belongs to the caller of Collect.
+	loaded bool
+	layout [buckets]layout
+	// full has the slots that lack some of their shards.
+	unsaved, full [slots]bool
+	nextSlot      int
 }
 
 // snapshot is never modified.
@@ -96,20 +100,41 @@ func (s *Store) Run(ctx context.Context, log *slog.Logger) {
 	s.loaded = false // another leader may have written since the last term
 	s.baselines.reset(nil)
 	failing := false
+	fitted := false
 
 	for {
 		err := s.Collect(ctx)
-		if err != nil && !failing && ctx.Err() == nil {
-			log.Warn("cannot keep the daily trends, will retry; check that the roles are from this release", "component", "trends", "err", err)
+		full := errors.Is(err, ErrFull)
+
+		switch {
+		case full:
+			log.Warn("the cluster has more shards than the trends can store", "component", "trends", "err", err)
+		case err != nil && !failing && ctx.Err() == nil:
+			log.Warn("cannot keep the daily trends, will retry", "component", "trends", "err", err)
 		}
 
-		failing = err != nil
+		failing = err != nil && !full
+		if s.loaded && !fitted {
+			s.fitAll(ctx)
+			fitted = true
+		}
 
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(collectInterval):
 		}
+	}
+}
+
+// fitAll computes in advance what readers of the loaded trends would otherwise compute when they need it.
+func (s *Store) fitAll(ctx context.Context) {
+	for _, shard := range s.current.Load().shards {
+		if ctx.Err() != nil {
+			return
+		}
+
+		shard.fit()
 	}
 }
 
@@ -136,7 +161,8 @@ func (s *Store) Collect(ctx context.Context) error {
 
 	for k := range changed {
 		next.shards[k] = next.shards[k].analyze()
-		s.unsaved[bucketOf(k)] = true
+		next.shards[k].fit()
+		s.unsaved[slotOf(k)] = true
 	}
 
 	// Only a new row shows that time has passed. The controller's clock alone could be wrong.
@@ -239,7 +265,7 @@ func (s *Store) expire(in *snapshot, changed map[key]bool) {
 	for k, shard := range in.shards {
 		if shard.expired(newest) {
 			delete(in.shards, k)
-			s.unsaved[bucketOf(k)] = true
+			s.unsaved[slotOf(k)] = true
 		}
 	}
 }

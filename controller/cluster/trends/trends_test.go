@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -38,6 +37,8 @@ type world struct {
 	today     int32
 	writes    int
 	outage    error
+	// lastWrite is the number of the last write that succeeds, or 0.
+	lastWrite int
 }
 
 func newWorld(t *testing.T) *world {
@@ -70,6 +71,10 @@ func newWorld(t *testing.T) *world {
 		Update: func(ctx context.Context, c client.WithWatch, o client.Object, _ ...client.UpdateOption) error {
 			if w.outage != nil {
 				return w.outage
+			}
+
+			if w.lastWrite > 0 && w.writes >= w.lastWrite {
+				return errors.New("the leader has crashed")
 			}
 
 			w.writes++
@@ -256,31 +261,6 @@ func TestSharedFileSystemCountsOnceWithTheGrowthOfAll(t *testing.T) {
 	status, _ := w.Status("n1")
 	require.Len(t, FileSystems(status.Reply), 1)
 	require.WithinDuration(t, w.now().Add(300*day), w.forecast(store, w.instances[0]).Expected, day)
-}
-
-func TestConfigMapHolds250Shards(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 1))
-
-	series := func(level int32) Series {
-		s := Series{FirstDay: firstDay}
-		for i := range int32(RetentionDays) {
-			s.Values = append(s.Values, level+i*level/1000+random.Int32N(level/10))
-		}
-
-		return s
-	}
-
-	shards := make([]Shard, 250)
-	for i := range shards {
-		shards[i].Key.Shard = fmt.Sprint(i)
-		shards[i].CPU = series(8000)
-		shards[i].Memory = series(32 << 10)
-		shards[i].Volumes = map[string]Series{"data": series(500 << 10)}
-	}
-
-	data, err := encode(shards)
-	require.NoError(t, err)
-	require.Less(t, len(data), corev1.MaxSecretSize)
 }
 
 func TestCompatStoredTrends(t *testing.T) {
