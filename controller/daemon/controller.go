@@ -13,7 +13,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -32,6 +31,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
+	"github.com/mooring-dev/mooring/controller/cluster/retention"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 	"github.com/mooring-dev/mooring/controller/drills/archive"
 	"github.com/mooring-dev/mooring/controller/drills/experiment"
@@ -39,13 +40,8 @@ import (
 	"github.com/mooring-dev/mooring/controller/resources/nodepool"
 )
 
-const (
-	// workers is the number of concurrent reconciliations per queue. One that waits for a slow agent
-	// must not delay the lease renewals of other faults.
-	workers = 16
-	// eventSource names the controller in events.
-	eventSource = "mooring-controller"
-)
+// eventSource names the controller in events.
+const eventSource = "mooring-controller"
 
 // Options configures a Controller.
 type Options struct {
@@ -110,6 +106,8 @@ type Controller struct {
 	r        *wiring.Reconcilers
 	answers  *answers.Service
 	source   *wiring.Source
+	// reconciling has the keys that a worker has, because a key can be in two queues.
+	reconciling sync.Map
 	// waits describes what the controller is waiting for. It is empty when the controller is ready.
 	waits atomic.Pointer[string]
 	// leader is the identity of the last known leader.
@@ -355,6 +353,15 @@ func (c *Controller) newCluster(ctx context.Context, server *version.Version) (c
 		Client: cl.GetClient(), Live: cl.GetAPIReader(), Events: recorder, UseEndpoints: c.r.Enforcer != nil,
 		WebhooksNeedEndpoints: server.LessThan(version.MajorMinor(1, 34)), BeforeWrite: c.r.Kube.BeforeWrite,
 	}
+
+	config = rest.CopyConfig(config)
+	config.QPS = -1
+	unlimited, err := client.New(config, client.Options{Scheme: cl.GetScheme(), Mapper: cl.GetRESTMapper(), HTTPClient: cl.GetHTTPClient()})
+	if err != nil {
+		return nil, fmt.Errorf("create the client for faults: %w", err)
+	}
+
+	c.r.Kube.SetUnlimited(unlimited)
 	return cl, nil
 }
 
@@ -362,6 +369,7 @@ func (c *Controller) newCluster(ctx context.Context, server *version.Version) (c
 // setup needs API discovery.
 func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 	indexed := false
+	indexes := lifecycle.Indexes() // those that are still missing
 	return c.retry(ctx, "set up the cache", func() error {
 		if !indexed {
 			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, kube.PodsByNode, wiring.NodeOf); err != nil {
@@ -374,6 +382,13 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 				return err
 			}
 			indexed = true
+		}
+
+		for ; len(indexes) > 0; indexes = indexes[1:] {
+			err := cl.GetFieldIndexer().IndexField(ctx, indexes[0].Object, lifecycle.IndexName, indexes[0].Terms)
+			if err != nil {
+				return err
+			}
 		}
 
 		pods, err := cl.GetCache().GetInformer(ctx, &corev1.Pod{}, cache.BlockUntilSynced(false))
@@ -414,28 +429,13 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	c.r.Metrics.Epoch.Set(float64(epoch))
 	c.source.Leading.Store(true)
 	c.r.StartTerm()
-	c.r.CatchUp(ctx)
-	c.fleet.First(c.r.NodesUnderFault(ctx))
-	c.fleet.SetEpoch(epoch)
-	if err := c.r.FindAgents(ctx); err != nil {
-		c.log.Error("failed to list agents", "component", "controller", "err", err)
-	}
-	if err := c.r.Term.FindResumed(ctx, c.r.Kube.Live); err != nil {
-		c.log.Error("failed to list the experiments and workflows that were resumed while no controller was running", "component", "controller", "err", err)
-	}
+	reportMissed := c.r.Missed(ctx)
+
 	var wg sync.WaitGroup
-	wg.Go(func() { c.answerQueries(ctx) })
-	wg.Go(func() { c.answers.Run(ctx) })
-	wg.Go(func() { wait.UntilWithContext(ctx, c.r.MarkOriginals, wiring.MarkInterval) })
-	wg.Go(func() { c.r.Trends.Run(ctx, c.log) })
-	for range workers {
-		for _, q := range c.queues.All() {
-			wg.Go(func() { c.work(ctx, q) })
-		}
-	}
-	if err := c.source.EnqueueAll(ctx); err != nil {
-		c.log.Error("failed to list resources", "component", "controller", "err", err)
-	}
+	c.takeOverFaults(ctx, &wg, epoch)
+	reportMissed()
+	c.startFirstPass(ctx, &wg)
+
 	<-ctx.Done()
 	c.source.Leading.Store(false)
 	c.queues.Wake(workers)
@@ -448,42 +448,51 @@ func (c *Controller) lead(ctx context.Context, epoch uint64) {
 	c.log.Info("leadership ended", "component", "controller")
 }
 
-// work reconciles the keys of a queue until ctx ends.
-func (c *Controller) work(ctx context.Context, q wiring.Queue) {
-	for ctx.Err() == nil {
-		k, down := q.Get()
-		if down {
-			return
-		}
-		if ctx.Err() == nil && k.Kind != "" {
-			c.process(ctx, q, k)
-		} else {
-			q.Forget(k)
-		}
-		q.Done(k)
+// takeOverFaults starts the leases and guards of the running faults, and the kill switch. It sends no request to the API server.
+func (c *Controller) takeOverFaults(ctx context.Context, wg *sync.WaitGroup, epoch uint64) {
+	c.fleet.First(c.r.NodesUnderFault(ctx))
+	c.fleet.SetEpoch(epoch)
+
+	err := c.r.FindAgents(ctx)
+	if err != nil {
+		c.log.Error("failed to list agents", "component", "controller", "err", err)
+	}
+
+	err = c.source.EnqueueUrgent(ctx)
+	if err != nil {
+		c.log.Error("failed to list experiments", "component", "controller", "err", err)
+	}
+
+	c.startWorkers(ctx, wg, c.queues.Halt)
+	wg.Go(func() { c.triage(ctx) })
+}
+
+// startFirstPass starts all other work.
+func (c *Controller) startFirstPass(ctx context.Context, wg *sync.WaitGroup) {
+	err := c.r.Term.FindResumed(ctx, c.r.Kube.Live)
+	if err != nil {
+		c.log.Error("failed to list the experiments and workflows that were resumed while no controller was running",
+			"component", "controller", "err", err)
+	}
+
+	wg.Go(func() { c.answerQueries(ctx) })
+	wg.Go(func() { c.answers.Run(ctx) })
+	wg.Go(func() { wait.UntilWithContext(ctx, c.trackCache, kube.TrackInterval) })
+	wg.Go(func() { wait.UntilWithContext(ctx, c.r.MarkOriginals, wiring.MarkInterval) })
+	wg.Go(func() { wait.UntilWithContext(ctx, c.r.Retention.Run, retention.Interval) })
+	wg.Go(func() { c.r.Trends.Run(ctx, c.log) })
+	c.startWorkers(ctx, wg, c.queues.Drills)
+	c.startWorkers(ctx, wg, c.queues.Rest)
+
+	err = c.source.EnqueueAll(ctx)
+	if err != nil {
+		c.log.Error("failed to list resources", "component", "controller", "err", err)
 	}
 }
 
-// process reconciles one key and requeues it if necessary.
-func (c *Controller) process(ctx context.Context, q wiring.Queue, k wiring.Key) {
-	startedAt := time.Now()
-	after, err := c.r.Attempt(ctx, k)
-	if apierrors.IsConflict(err) {
-		// The object has changed since it was read. This does not count as an error.
-		c.r.Metrics.Observe(k.Kind, time.Since(startedAt), nil)
-		q.AddRateLimited(k)
-		return
-	}
-	c.r.Metrics.Observe(k.Kind, time.Since(startedAt), err)
-	if err != nil {
-		if ctx.Err() == nil {
-			c.log.Error("reconcile failed, will retry", "component", "controller", "kind", string(k.Kind), "name", k.Object().String(), "err", err)
-		}
-		q.AddRateLimited(k)
-		return
-	}
-	q.Forget(k)
-	if after > 0 {
-		q.AddAfter(k, after)
+func (c *Controller) trackCache(ctx context.Context) {
+	err := c.r.Kube.TrackCache(ctx)
+	if err != nil && ctx.Err() == nil {
+		c.log.Warn("cannot check the cache, will retry", "component", "controller", "err", err)
 	}
 }

@@ -6,8 +6,8 @@
 //
 // # Reconciliation
 //
-// Events from the API server and the agents add keys to three queues: one for the kill switch, one for experiments
-// and workflows, and one for everything else. An event only makes a reconciliation happen sooner. What it does
+// Events from the API server and the agents add keys to queues by their urgency; see wiring.Queues. A running
+// experiment waits in none of them. An event only makes a reconciliation happen sooner. What it does
 // follows from the resources' status and the agents' reports, so it can be repeated or taken over by another
 // controller at any point.
 //

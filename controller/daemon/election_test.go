@@ -15,8 +15,8 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	ktesting "k8s.io/client-go/testing"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
-	crfake "sigs.k8s.io/controller-runtime/pkg/client/fake"
 
+	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 )
 
@@ -38,14 +38,17 @@ type candidate struct {
 	stop func()
 }
 
-func newCandidate(t *testing.T, name string, leases *fake.Clientset) *candidate {
+func newCandidate(t *testing.T, name string, leases *fake.Clientset, change ...func(*Controller)) *candidate {
 	t.Helper()
 	o := testOptions("http://127.0.0.1:1")
 	o.Identity = name
 	c, err := New(o)
 	require.NoError(t, err)
-	c.r.Kube.Client = crfake.NewClientBuilder().WithScheme(wiring.NewScheme()).Build()
+	c.r.Kube.Client = fixture.NewClientBuilder(wiring.NewScheme()).Build()
 	c.r.Kube.Live = c.r.Kube.Client
+	for _, apply := range change {
+		apply(c)
+	}
 	out := &candidate{Controller: c}
 	lock := &resourcelock.LeaseLock{
 		LeaseMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: leaseName},

@@ -20,6 +20,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/selection"
 )
 
 // Declarations returns everything that a node's agent is to apply: its instances and the thresholds of its pool.
@@ -28,22 +29,21 @@ func (sy *Syncer) Declarations(ctx context.Context, node string) (*agentpb.Polic
 	if err := sy.kube.List(ctx, &pods, client.MatchingFields{kube.PodsByNode: node}); err != nil {
 		return nil, fmt.Errorf("list pods of node %q: %w", node, err)
 	}
-	policies := map[string][]v1alpha1.DatabasePolicy{}
+	namespaces := map[string]*selection.Namespace{}
 	out := &agentpb.Policy{}
 	byPod := map[string]*v1alpha1.DatabasePolicy{}
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		all, known := policies[pod.Namespace]
-		if !known {
-			var err error
-
-			all, err = sy.inventory.Policies(ctx, pod.Namespace, kube.NoCopy)
+		if namespaces[pod.Namespace] == nil {
+			ns, err := sy.inventory.Selection.Namespace(ctx, pod.Namespace)
 			if err != nil {
 				return nil, err
 			}
 
-			policies[pod.Namespace] = all
+			namespaces[pod.Namespace] = ns
 		}
+
+		all := namespaces[pod.Namespace].Policies(pod)
 		if p := inventory.PolicyOf(all, pod); p != nil {
 			out.Instances = append(out.Instances, declared(p, pod))
 			byPod[string(pod.UID)] = p
@@ -68,11 +68,7 @@ func (sy *Syncer) Declarations(ctx context.Context, node string) (*agentpb.Polic
 		return nil, err
 	}
 
-	out.Gateways, err = sy.gatewayTexts(ctx, pods.Items, policies, byPod)
-	if err != nil {
-		return nil, err
-	}
-
+	out.Gateways = gatewayTexts(pods.Items, namespaces, byPod)
 	out.Digest = digest(out)
 	return out, nil
 }

@@ -2,18 +2,16 @@ package policy
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/selection"
 )
 
 const reasonUnknownDatabase = "UnknownDatabase"
@@ -24,16 +22,17 @@ type namespaceView struct {
 	pods     []*corev1.Pod
 }
 
-func viewNamespace(ctx context.Context, c *kube.Client, name string, all []v1alpha1.DatabasePolicy) (namespaceView, error) {
-	var pods corev1.PodList
-	if err := c.List(ctx, &pods, client.InNamespace(name), kube.NoCopy); err != nil {
-		return namespaceView{}, fmt.Errorf("list pods of namespace %q: %w", name, err)
+func viewNamespace(ns *selection.Namespace) namespaceView {
+	return namespaceView{policies: ns.AllPolicies(), pods: ns.Pods(nil)}
+}
+
+// viewDatabase has only the policies that are known to belong to a database.
+func viewDatabase(ns *selection.Namespace, database string) namespaceView {
+	v := namespaceView{policies: ns.PoliciesOfDatabase(database)}
+	for i := range v.policies {
+		v.pods = append(v.pods, ns.Pods(v.policies[i].Spec.Selector.MatchLabels)...)
 	}
-	v := namespaceView{policies: all}
-	for i := range pods.Items {
-		v.pods = append(v.pods, &pods.Items[i])
-	}
-	return v, nil
+	return v
 }
 
 // behind returns the names of the policies whose pods a gateway serves.
@@ -86,41 +85,37 @@ func (v namespaceView) textsOf(gateway *corev1.Pod) *agentpb.GatewayTexts {
 	return out
 }
 
-// gatewayTexts returns the sorted entries for the gateways among a node's pods. policies is by namespace.
-func (sy *Syncer) gatewayTexts(
-	ctx context.Context, pods []corev1.Pod, policies map[string][]v1alpha1.DatabasePolicy,
-	byPod map[string]*v1alpha1.DatabasePolicy,
-) (out []*agentpb.GatewayTexts, err error) {
+// gatewayTexts returns the sorted entries for the gateways among a node's pods.
+func gatewayTexts(
+	pods []corev1.Pod, namespaces map[string]*selection.Namespace, byPod map[string]*v1alpha1.DatabasePolicy,
+) (out []*agentpb.GatewayTexts) {
 	for i := range pods {
 		pod := &pods[i]
-		if len(policies[pod.Namespace]) == 0 || inventory.GatewayLinkOf(byPod[string(pod.UID)], pod).Engine == "" {
-			continue
+		ns := namespaces[pod.Namespace]
+		if ns.HasPolicies() && inventory.GatewayLinkOf(byPod[string(pod.UID)], pod).Engine != "" {
+			out = append(out, viewNamespace(ns).textsOf(pod))
 		}
-		v, err := viewNamespace(ctx, sy.kube, pod.Namespace, policies[pod.Namespace])
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, v.textsOf(pod))
 	}
+
 	slices.SortFunc(out, func(a, b *agentpb.GatewayTexts) int {
 		return cmp.Or(cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetPod(), b.GetPod()))
 	})
-	return out, nil
+	return out
 }
 
 // checkGatewayLink rejects the policy of a gateway that names a database that does not exist.
-func (r *Reconciler) checkGatewayLink(
-	ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy,
-) (*kube.Rejection, error) {
+func checkGatewayLink(p *v1alpha1.DatabasePolicy, ns *selection.Namespace) *kube.Rejection {
 	if p.Spec.Database == "" || !state.Engine(p.Spec.Engine).Gateway() {
-		return nil, nil
+		return nil
 	}
-	v, err := viewNamespace(ctx, r.kube, p.Namespace, all)
-	if err != nil || len(v.behind(inventory.GatewayLink{Database: p.Spec.Database})) > 0 {
-		return nil, err
+
+	link := inventory.GatewayLink{Database: p.Spec.Database}
+	if len(viewDatabase(ns, link.Database).behind(link)) > 0 || len(viewNamespace(ns).behind(link)) > 0 {
+		return nil
 	}
+
 	return kube.Reject(reasonUnknownDatabase, "no policy in namespace %q has a data node of database %q: "+
-		"set spec.database to the database in the status of the data nodes' policy", p.Namespace, p.Spec.Database), nil
+		"set spec.database to the database in the status of the data nodes' policy", p.Namespace, p.Spec.Database)
 }
 
 // clientPorts omits the ports of other protocols, on which a witness would take a healthy server for a hung one.

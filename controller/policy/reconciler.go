@@ -22,6 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/selection"
 )
 
 // reasonNotPlaced means that an instance is not placed as its policy specifies.
@@ -79,16 +80,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if missing := 1 - pace.TokensAt(r.now()); missing > 0 && p.Status.ObservedGeneration == p.Generation {
 		return time.Duration(missing * float64(statusPause)), nil
 	}
-	own, err := inventory.Members(ctx, r.kube, &p)
-	if err != nil {
-		return 0, err
-	}
-	all, err := r.inventory.Policies(ctx, p.Namespace, kube.NoCopy)
+	ns, err := r.inventory.Selection.Namespace(ctx, p.Namespace)
 	if err != nil {
 		return 0, err
 	}
 	after := p.DeepCopy()
-	again, err := r.describe(ctx, after, all, own)
+	again, err := r.describe(ctx, after, ns)
 	if err != nil {
 		return 0, err
 	}
@@ -112,7 +109,13 @@ func (r *Reconciler) paceOf(name types.NamespacedName) *rate.Limiter {
 }
 
 // describe fills in the status of p and returns the requeue interval.
-func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, own []inventory.Member) (time.Duration, error) {
+func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, ns *selection.Namespace) (time.Duration, error) {
+	own := inventory.MembersIn(ns, p)
+
+	// The namespace can have another version of p.
+	all := slices.DeleteFunc(ns.Policies(inventory.PodsOf(own)...), func(other v1alpha1.DatabasePolicy) bool { return other.Name == p.Name })
+	all = append(all, *p)
+
 	lives, again := r.liveness.check(ctx, p, own) // this reads the previous status
 	again = sooner(again, r.checkClients(ctx, p, own))
 	st := &p.Status
@@ -157,10 +160,7 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, a
 		}
 		st.Instances = append(st.Instances, row)
 	}
-	unlinked, err := r.checkGatewayLink(ctx, p, all)
-	if err != nil {
-		return 0, err
-	}
+	unlinked := checkGatewayLink(p, ns)
 	if unlinked != nil {
 		first, again = cmp.Or(first, unlinked), cmp.Or(again, resendInterval)
 	}
@@ -192,10 +192,7 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, a
 	r.describeCaches(p, own)
 	uncopied, due := r.copyIncidents(p, probed)
 	again = sooner(again, due)
-	unreachable, due, err := r.routeIncidents(ctx, p, all, probed)
-	if err != nil {
-		return 0, err
-	}
+	unreachable, due := r.routeIncidents(ctx, p, ns, probed)
 	again = sooner(again, due)
 	again = sooner(again, recordIncidents(p, probed, lives, r.now(), uncopied, unreachable))
 	summarizeHealth(st)

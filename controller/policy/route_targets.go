@@ -1,21 +1,20 @@
 package policy
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/mooring-dev/mooring/agent/api/operators"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/selection"
 )
 
 // routeInterval is the polling interval for what causes no event: endpoints without a selector, and gateways.
@@ -42,38 +41,58 @@ type routeTarget struct {
 	gateways []string
 }
 
-// routeTargets returns the Services of a policy's namespace, and the gateways of its databases.
+// routeTargets returns the Services that lead or have led to a policy's members, and the gateways of its databases.
 func (r *Reconciler) routeTargets(
-	ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, members []inventory.Member,
-) (map[routeKey]*routeTarget, error) {
-	var services corev1.ServiceList
-	if err := r.kube.List(ctx, &services, client.InNamespace(p.Namespace), kube.NoCopy); err != nil {
-		return nil, fmt.Errorf("list Services of namespace %q: %w", p.Namespace, err)
+	ctx context.Context, p *v1alpha1.DatabasePolicy, ns *selection.Namespace, members []inventory.Member,
+) map[routeKey]*routeTarget {
+	var endpoints endpointList
+	if ns.ServicesWithoutSelector() > 0 {
+		endpoints = r.endpoints.read(ctx, r.kube, p.Namespace, r.now())
 	}
 
-	view, err := viewNamespace(ctx, r.kube, p.Namespace, all)
-	if err != nil {
-		return nil, err
-	}
-
-	targets := r.gatewayTargets(p, view, members)
-	for i := range services.Items {
-		service := &services.Items[i]
+	targets := r.gatewayTargets(p, ns, members)
+	for _, service := range servicesNear(p, ns, members, endpoints) {
 		key := routeKey{v1alpha1.RouteService, service.Name}
 		switch {
 		case service.Spec.Type == corev1.ServiceTypeExternalName:
 			targets[key] = &routeTarget{service: service, elsewhere: true}
 		case len(service.Spec.Selector) == 0:
-			targets[key] = r.listedTarget(ctx, service, members)
+			targets[key] = listedTarget(service, members, endpoints)
 		default:
-			targets[key] = selectedTarget(p, service, members, view.pods)
+			targets[key] = selectedTarget(p, service, members, ns)
 		}
 	}
-	return targets, nil
+	return targets
+}
+
+// servicesNear returns the Services that select or list a member, and those in the status.
+func servicesNear(
+	p *v1alpha1.DatabasePolicy, ns *selection.Namespace, members []inventory.Member, endpoints endpointList,
+) []*corev1.Service {
+	var names []string
+	for _, route := range p.Status.Routes {
+		names = append(names, route.Name)
+	}
+
+	pods := inventory.PodsOf(members)
+	for _, pod := range pods {
+		for _, address := range kube.AllPodIPs(pod) {
+			names = append(names, endpoints.byAddress[address]...)
+		}
+	}
+
+	services := ns.Services(pods...)
+	for _, name := range names {
+		service := ns.Service(name)
+		if service != nil && !slices.Contains(services, service) {
+			services = append(services, service)
+		}
+	}
+	return services
 }
 
 // selectedTarget applies a selector as Kubernetes does, which saves a watch of all endpoints in the cluster.
-func selectedTarget(p *v1alpha1.DatabasePolicy, service *corev1.Service, members []inventory.Member, pods []*corev1.Pod) *routeTarget {
+func selectedTarget(p *v1alpha1.DatabasePolicy, service *corev1.Service, members []inventory.Member, ns *selection.Namespace) *routeTarget {
 	selector := labels.ValidatedSetSelector(service.Spec.Selector)
 	isEndpoint := func(pod *corev1.Pod) bool {
 		published := kube.PodReady(pod) || service.Spec.PublishNotReadyAddresses && !kube.PodTerminated(pod)
@@ -89,17 +108,16 @@ func selectedTarget(p *v1alpha1.DatabasePolicy, service *corev1.Service, members
 
 	stored := slices.ContainsFunc(p.Status.Routes, func(route v1alpha1.Route) bool { return route.Name == service.Name })
 	if stored && target.members == nil {
-		target.elsewhere = slices.ContainsFunc(pods, isEndpoint)
+		target.elsewhere = slices.ContainsFunc(ns.Pods(service.Spec.Selector), isEndpoint)
 	}
 	return target
 }
 
 // listedTarget resolves a Service whose endpoints another program writes, as Patroni does.
-func (r *Reconciler) listedTarget(ctx context.Context, service *corev1.Service, members []inventory.Member) *routeTarget {
-	ready, err := r.endpoints.read(ctx, r.kube, service.Namespace, r.now())
-	target := &routeTarget{service: service, polled: true, unknown: err != nil}
+func listedTarget(service *corev1.Service, members []inventory.Member, endpoints endpointList) *routeTarget {
+	target := &routeTarget{service: service, polled: true, unknown: !endpoints.known}
 
-	addresses := ready[service.Name]
+	addresses := endpoints.ready[service.Name]
 	listed := func(address string) bool { return slices.Contains(addresses, address) }
 	for i := range members {
 		if slices.ContainsFunc(kube.AllPodIPs(members[i].Pod), listed) {
@@ -113,27 +131,15 @@ func (r *Reconciler) listedTarget(ctx context.Context, service *corev1.Service, 
 
 // gatewayTargets omits sidecars, which end with their instance.
 func (r *Reconciler) gatewayTargets(
-	p *v1alpha1.DatabasePolicy, view namespaceView, members []inventory.Member,
+	p *v1alpha1.DatabasePolicy, ns *selection.Namespace, members []inventory.Member,
 ) map[routeKey]*routeTarget {
 	targets := map[routeKey]*routeTarget{}
 	if state.Engine(p.Spec.Engine).Gateway() {
 		return targets
 	}
 
-	// Matching every policy with every pod would be slow in a large namespace.
-	var ofGateways []v1alpha1.DatabasePolicy
-	for i := range view.policies {
-		if state.Engine(view.policies[i].Spec.Engine).Gateway() {
-			ofGateways = append(ofGateways, view.policies[i])
-		}
-	}
-
-	for _, pod := range view.pods {
-		if !IsGateway(ofGateways, pod) || kube.PodTerminated(pod) {
-			continue
-		}
-
-		link := inventory.GatewayLinkOf(inventory.PolicyOf(view.policies, pod), pod)
+	for _, pod := range gatewaysNear(ns, members) {
+		link := inventory.GatewayLinkOf(inventory.PolicyOf(ns.Policies(pod), pod), pod)
 		serves := kube.PodReady(pod) && !r.inventory.StateOf(pod).Down
 		for i := range members {
 			m := &members[i]
@@ -158,14 +164,25 @@ func (r *Reconciler) gatewayTargets(
 	return targets
 }
 
-// IsGateway reports whether its labels or one of its namespace's policies make a pod a gateway.
-func IsGateway(policies []v1alpha1.DatabasePolicy, pod *corev1.Pod) bool {
-	for i := range policies {
-		if p := &policies[i]; state.Engine(p.Spec.Engine).Gateway() && inventory.Matches(p, pod) {
-			return true
+// gatewaysNear returns the running pods that may be gateways of the members, by their labels or by their policy.
+func gatewaysNear(ns *selection.Namespace, members []inventory.Member) []*corev1.Pod {
+	pods := ns.Gateways(inventory.PodsOf(members)...)
+
+	databases := map[string]bool{}
+	for i := range members {
+		databases[members[i].Database] = true
+	}
+
+	for database := range databases {
+		for _, p := range ns.PoliciesOfDatabase(database) {
+			if state.Engine(p.Spec.Engine).Gateway() {
+				pods = append(pods, ns.Pods(p.Spec.Selector.MatchLabels)...)
+			}
 		}
 	}
-	return operators.GatewayByLabels(pod.Labels).Engine != ""
+
+	slices.SortFunc(pods, func(a, b *corev1.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.DeleteFunc(slices.Compact(pods), kube.PodTerminated)
 }
 
 // endpointCache shares one request between the policies of a namespace. The zero value is ready for use.
@@ -175,22 +192,31 @@ type endpointCache struct {
 }
 
 type endpointList struct {
-	ready map[string][]string
-	err   error
+	// ready has the addresses by Service, and byAddress the Services by address.
+	ready, byAddress map[string][]string
+	// known is false if the endpoints were not read.
+	known bool
 	at    time.Time
 }
 
-func (c *endpointCache) read(ctx context.Context, from *kube.Client, namespace string, now time.Time) (map[string][]string, error) {
+func (c *endpointCache) read(ctx context.Context, from *kube.Client, namespace string, now time.Time) endpointList {
 	cached, _ := c.lists.Load(namespace)
 	list, _ := cached.(endpointList)
 	if now.Sub(list.at) < routeInterval {
-		return list.ready, list.err
+		return list
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 
 	ready, err := from.ReadyEndpoints(ctx, namespace)
-	c.lists.Store(namespace, endpointList{ready: ready, err: err, at: now})
-	return ready, err
+	list = endpointList{ready: ready, byAddress: map[string][]string{}, known: err == nil, at: now}
+	for service, addresses := range ready {
+		for _, address := range addresses {
+			list.byAddress[address] = append(list.byAddress[address], service)
+		}
+	}
+
+	c.lists.Store(namespace, list)
+	return list
 }

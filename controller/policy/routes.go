@@ -18,6 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/selection"
 )
 
 const (
@@ -55,13 +56,9 @@ type routeCase struct {
 // routeIncidents updates the routes in a status. It returns the incidents that they amount to by pod, and when to
 // check again.
 func (r *Reconciler) routeIncidents(
-	ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, members []inventory.Member,
-) (map[string]*v1alpha1.Incident, time.Duration, error) {
-	targets, err := r.routeTargets(ctx, p, all, members)
-	if err != nil {
-		return nil, 0, err
-	}
-
+	ctx context.Context, p *v1alpha1.DatabasePolicy, ns *selection.Namespace, members []inventory.Member,
+) (map[string]*v1alpha1.Incident, time.Duration) {
+	targets := r.routeTargets(ctx, p, ns, members)
 	c := routeCase{policy: p, members: members, targets: targets, ports: r.listeningPorts, now: r.now()}
 	c.served = slices.ContainsFunc(members, func(m inventory.Member) bool {
 		in, _ := r.inventory.InstanceOf(p, m)
@@ -70,7 +67,10 @@ func (r *Reconciler) routeIncidents(
 
 	c.updateRoutes()
 	incidents, again := c.incidents()
-	return incidents, again, nil
+	if ns.ServicesWithoutSelector() > 0 { // any of them can start to lead to a member
+		again = sooner(again, routeInterval)
+	}
+	return incidents, again
 }
 
 func (r *Reconciler) listeningPorts(pod *corev1.Pod) (ports []uint32) {

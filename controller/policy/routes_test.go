@@ -62,13 +62,9 @@ func (d *routedDatabase) Status(string) (fleet.Status, error) {
 func (d *routedDatabase) check(t *testing.T, after time.Duration) (found string) {
 	d.now = d.now.Add(after)
 
-	all := []v1alpha1.DatabasePolicy{*d.policy}
-	var objects []client.Object
+	objects := []client.Object{d.policy.DeepCopy()}
 	for _, o := range d.others {
 		objects = append(objects, o.DeepCopyObject().(client.Object))
-		if p, ok := o.(*v1alpha1.DatabasePolicy); ok {
-			all = append(all, *p)
-		}
 	}
 	for _, pod := range d.pods {
 		objects = append(objects, pod.DeepCopy())
@@ -85,8 +81,10 @@ func (d *routedDatabase) check(t *testing.T, after time.Duration) (found string)
 	d.policy.Status.ShardStates = inv.ShardStates(t.Context(), d.policy, members, d.now)
 
 	r := NewReconciler(c, inv, nil, nil, func() time.Time { return d.now })
-	incidents, _, err := r.routeIncidents(t.Context(), d.policy, all, members)
+	ns, err := inv.Selection.Namespace(t.Context(), "db")
 	require.NoError(t, err)
+
+	incidents, _ := r.routeIncidents(t.Context(), d.policy, ns, members)
 	for _, in := range incidents {
 		found += in.Severity + ": " + in.Title
 	}

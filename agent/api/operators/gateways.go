@@ -34,6 +34,19 @@ func GatewayByLabels(labels map[string]string) Gateway {
 	return Gateway{}
 }
 
+// Shared returns the labels that the servers behind a gateway have, given its own.
+func (g Gateway) Shared(own map[string]string) map[string]string {
+	if g.Engine == "" {
+		return nil
+	}
+
+	shared := map[string]string{}
+	for _, key := range g.shared {
+		shared[key] = own[key]
+	}
+	return shared
+}
+
 // Links reports whether the labels of the gateway's pod and of another pod name the same installation.
 func (g Gateway) Links(own, other map[string]string) bool {
 	differs := func(key string) bool { return own[key] == "" || own[key] != other[key] }

@@ -21,7 +21,8 @@ type transport struct {
 
 func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
-	if err != nil || response.StatusCode >= http.StatusMultipleChoices ||
+	onlyMetadata := strings.Contains(request.Header.Get("Accept"), "as=PartialObjectMetadata") // no spec, and often no JSON
+	if err != nil || response.StatusCode >= http.StatusMultipleChoices || onlyMetadata ||
 		!strings.Contains(request.URL.Path, "/apis/"+v1alpha1.GroupName+"/") {
 		return response, err
 	}

@@ -44,6 +44,22 @@ type MooringConfigSpec struct {
 	// resize limits resizes.
 	// +optional
 	Resize ResizeConfig `json:"resize,omitempty"`
+	// retention says when finished experiments, workflows and resizes are deleted.
+	// +optional
+	Retention RetentionConfig `json:"retention,omitzero"`
+}
+
+// RetentionConfig says when finished objects are deleted.
+type RetentionConfig struct {
+	// days is how long a finished experiment, workflow or resize with a generated name is kept. Defaults to 400.
+	// +optional
+	// +kubebuilder:validation:Minimum=90
+	// +kubebuilder:validation:Maximum=36500
+	Days *int32 `json:"days,omitempty"`
+	// deleteUnarchived also deletes the experiments and workflows whose reports are not in the archive. Those
+	// reports are then lost.
+	// +optional
+	DeleteUnarchived bool `json:"deleteUnarchived,omitempty"`
 }
 
 // ResizeConfig limits resizes.

@@ -20,6 +20,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/selection"
 )
 
 // Agents reads the status and the measurements of the node agents.
@@ -30,6 +31,9 @@ type Agents interface {
 
 // Inventory looks up policies, instances, agents and node pools. It is safe for concurrent use.
 type Inventory struct {
+	// Selection must receive the events of the cache.
+	Selection *selection.Index
+
 	kube   *kube.Client
 	agents Agents
 	place  AgentLocation
@@ -41,7 +45,7 @@ type Inventory struct {
 
 // New returns an Inventory that finds the agents' pods at place.
 func New(c *kube.Client, agents Agents, place AgentLocation) *Inventory {
-	return &Inventory{kube: c, agents: agents, place: place, nodes: &nodeReader{kube: c}}
+	return &Inventory{Selection: selection.NewIndex(c), kube: c, agents: agents, place: place, nodes: &nodeReader{kube: c}}
 }
 
 // Member is a pod that a policy matches.
@@ -170,15 +174,38 @@ func ListMembers(ctx context.Context, reader client.Reader, p *v1alpha1.Database
 	if err := reader.List(ctx, &pods, client.InNamespace(p.Namespace), client.MatchingLabelsSelector{Selector: s}); err != nil {
 		return nil, fmt.Errorf("list pods of policy %q: %w", p.Namespace+"/"+p.Name, err)
 	}
-	var all []Member
+
+	var candidates []*corev1.Pod
 	for i := range pods.Items {
-		if pod := &pods.Items[i]; wanted(pod) && mayDeclare(p, pod) {
+		candidates = append(candidates, &pods.Items[i])
+	}
+	return newMembers(p, candidates, func(pod *corev1.Pod) bool { return wanted(pod) && mayDeclare(p, pod) }), nil
+}
+
+// MembersIn is Members for the pods of the cache. Its work does not depend on the size of the namespace.
+func MembersIn(ns *selection.Namespace, p *v1alpha1.DatabasePolicy) []Member {
+	return newMembers(p, ns.Pods(p.Spec.Selector.MatchLabels), func(pod *corev1.Pod) bool { return Matches(p, pod) })
+}
+
+func newMembers(p *v1alpha1.DatabasePolicy, pods []*corev1.Pod, wanted func(*corev1.Pod) bool) (all []Member) {
+	for _, pod := range pods {
+		if wanted(pod) {
 			all = append(all, NewMember(p, pod))
 		}
 	}
+
 	slices.SortFunc(all, func(a, b Member) int { return cmp.Compare(a.Pod.Name, b.Pod.Name) })
 	inferReplicas(all)
-	return all, nil
+	return all
+}
+
+// PodsOf returns the pods of members.
+func PodsOf(members []Member) []*corev1.Pod {
+	pods := make([]*corev1.Pod, len(members))
+	for i := range members {
+		pods[i] = members[i].Pod
+	}
+	return pods
 }
 
 // PolicyAddresses returns the IP addresses of the named policy's pods, which History uses to recognize
@@ -262,15 +289,14 @@ func (inv *Inventory) AcceptedPolicy(ctx context.Context, namespace, name string
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("read policy %q: %w", namespace+"/"+name, err)
 	}
-	own, err := Members(ctx, inv.kube, &p)
+	ns, err := inv.Selection.Namespace(ctx, namespace)
 	if err != nil {
 		return nil, nil, nil, err
 	}
+
+	own := MembersIn(ns, &p)
 	inv.AddProbeResults(&p, own)
-	all, err := inv.Policies(ctx, namespace)
-	if err != nil {
-		return nil, nil, nil, err
-	}
+	all := ns.Policies(PodsOf(own)...)
 	if bad := ValidatePolicy(&p, all, own); bad != nil {
 		return nil, nil, kube.Reject("PolicyNotAccepted", "policy %q is invalid: %s", name, bad.Message), nil
 	}

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -26,11 +24,7 @@ func (inv *Inventory) OperatorWork(ctx context.Context, members []Member, now ti
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	var pods []*corev1.Pod
-	for _, m := range members {
-		pods = append(pods, m.Pod)
-	}
-	return operated.Search{Live: inv.kube.Live, Versions: inv.kube.RESTMapping, Now: now, DuringFault: duringFault}.Work(ctx, pods)
+	return operated.Search{Live: inv.kube.Live, Versions: inv.kube.RESTMapping, Now: now, DuringFault: duringFault}.Work(ctx, PodsOf(members))
 }
 
 // ReportedBackups describes the backups that the members' agents find when they ask their servers. A member that does

@@ -13,6 +13,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/operators"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/podtemplate"
 )
 
@@ -70,7 +71,7 @@ func (inv *Inventory) outgrown(ctx context.Context, templates *podtemplate.Finde
 
 func (inv *Inventory) sizeRecords(ctx context.Context, namespace string, servers []Server) (podtemplate.Records, error) {
 	var resizes v1alpha1.InstanceResizeList
-	err := inv.kube.List(ctx, &resizes, client.InNamespace(namespace))
+	err := inv.kube.List(ctx, &resizes, client.InNamespace(namespace), kube.NoCopy)
 	if err != nil {
 		return podtemplate.Records{}, fmt.Errorf("list resizes: %w", err)
 	}

@@ -36,13 +36,21 @@ func (c *Client) MarkOriginal(ctx context.Context, o client.Object) error {
 	if o.GetAnnotations()[UIDAnnotation] == string(o.GetUID()) || CheckOriginal(o) != nil {
 		return nil
 	}
+	return c.Annotate(ctx, o, UIDAnnotation, string(o.GetUID()))
+}
+
+// Annotate sets an annotation, and updates o. It fails with a conflict if the object has changed since it was read.
+func (c *Client) Annotate(ctx context.Context, o client.Object, key, value string) error {
 	patch := client.MergeFromWithOptions(o.DeepCopyObject().(client.Object), client.MergeFromWithOptimisticLock{})
+
 	annotations := map[string]string{}
 	maps.Copy(annotations, o.GetAnnotations())
-	annotations[UIDAnnotation] = string(o.GetUID())
+	annotations[key] = value
 	o.SetAnnotations(annotations)
-	if err := c.Patch(ctx, o, patch); err != nil {
-		return fmt.Errorf("set the annotation %s of %q: %w", UIDAnnotation, o.GetName(), err)
+
+	err := c.Patch(ctx, o, patch)
+	if err != nil {
+		return fmt.Errorf("set the annotation %s of %q: %w", key, o.GetName(), err)
 	}
 	return nil
 }

@@ -53,6 +53,10 @@ type Client struct {
 	WebhooksNeedEndpoints bool
 	// BeforeWrite, if set, learns of a write before a watch can show it. Its result is called if the write fails.
 	BeforeWrite func(Write, client.Object) (failed func())
+
+	// unlimited is nil unless SetUnlimited was called.
+	unlimited            client.Client
+	experiments, resizes ledger
 }
 
 // Fetch reads an object from the cache and reports whether it exists. kind names the object in errors.
@@ -73,7 +77,9 @@ func (c *Client) RESTMapping(kind schema.GroupKind, versions ...string) (*meta.R
 // has changed since before was read.
 func (c *Client) WriteStatus(ctx context.Context, before, after client.Object) error {
 	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
-	if err := c.Status().Patch(ctx, after, patch); err != nil {
+	err := c.writer(ctx).Status().Patch(ctx, after, patch)
+	c.noteWrite(after, err)
+	if err != nil {
 		return fmt.Errorf("write status: %w", err)
 	}
 	return nil

@@ -19,7 +19,9 @@ const (
 
 // Create creates an object.
 func (c *Client) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
-	return c.write(WriteCreate, o, func() error { return c.Client.Create(ctx, o, options...) })
+	err := c.write(WriteCreate, o, func() error { return c.Client.Create(ctx, o, options...) })
+	c.noteWrite(o, err)
+	return err
 }
 
 // Delete deletes an object.

@@ -81,6 +81,9 @@ func Admitted(e *v1alpha1.ChaosExperiment) bool {
 	return slices.ContainsFunc(e.Status.Targets, func(t v1alpha1.ChaosTargetStatus) bool { return t.FaultUID != "" })
 }
 
+// Running reports whether an experiment is admitted and not finished.
+func Running(e *v1alpha1.ChaosExperiment) bool { return Admitted(e) && !Finished(e.Status.Phase) }
+
 // StartAt returns the time for which an experiment is planned, or zero if it starts as soon as possible.
 func StartAt(e *v1alpha1.ChaosExperiment) time.Time {
 	if e.Spec.StartAt == nil || e.Spec.DryRun {

@@ -205,6 +205,10 @@ func TestACacheThatLagsBehindBeginsNothingTwice(t *testing.T) {
 	p := w.pod(int(w.target()[1] - '0'))
 	p.Labels["role"] = "primary"
 	w.update(p)
+	w.chaos("lag") // this controller knows of its own write
+
+	w.fresh()
+	w.r.Kube.Client = stale{w.kube, old}
 	_, err := w.r.reconcile(t.Context(), key{kindChaos, "db", "lag"})
 	require.True(t, apierrors.IsConflict(err), "%v", err)
 	require.Equal(t, 1, w.agents.called("fault"))

@@ -28,7 +28,6 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -84,7 +83,7 @@ func newWorld(t *testing.T) *world {
 	// The default tracker computes managed fields on each write, which is slow and which the controller never reads.
 	scheme := wiring.NewScheme()
 	tracker := clienttesting.NewObjectTracker(scheme, serializer.NewCodecFactory(scheme).UniversalDecoder())
-	w.kube = fake.NewClientBuilder().WithScheme(scheme).WithObjectTracker(tracker).WithRESTMapper(w.mapper).
+	w.kube = fixture.NewClientBuilder(scheme).WithObjectTracker(tracker).WithRESTMapper(w.mapper).
 		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}).
 		WithIndex(&corev1.Pod{}, kube.PodsByAddress, kube.AddressesOf).
 		WithIndex(&corev1.Pod{}, kube.PodsByNode, wiring.NodeOf).WithIndex(&corev1.Pod{}, nodepool.PodsByDestination, nodepool.Destination).WithObjects(objects...).

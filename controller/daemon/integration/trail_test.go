@@ -162,7 +162,7 @@ func TestTrailOfTheKillSwitch(t *testing.T) {
 	nextLeader := func() []string {
 		w.takeEvents()
 		w.fresh()
-		w.r.CatchUp(t.Context())
+		w.r.Missed(t.Context())()
 		return slices.DeleteFunc(w.takeEvents(), func(e string) bool { return strings.Contains(e, "Created") }) // the policy
 	}
 	require.Equal(t, []string{"Normal HaltRequested by alice"}, changeAs(w, "alice", w.configObject(), set(true)))

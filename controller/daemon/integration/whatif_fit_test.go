@@ -259,7 +259,8 @@ func (w *world) alsoList(pod *corev1.Pod) {
 			err = before(ctx, c, list, options...)
 		}
 		pods, isPods := list.(*corev1.PodList)
-		if isPods && len(options) == 0 {
+		asked := new(client.ListOptions).ApplyOptions(options)
+		if isPods && asked.Namespace == "" && asked.FieldSelector == nil && asked.LabelSelector == nil {
 			pods.Items = append(pods.Items, *pod)
 		}
 		return err

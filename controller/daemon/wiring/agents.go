@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
@@ -52,13 +52,15 @@ func newer(a, b *corev1.Pod) bool {
 // NodesUnderFault returns the nodes that may have active faults. A new leader must connect to them
 // before the faults' leases expire.
 func (r *Reconcilers) NodesUnderFault(ctx context.Context) map[string]bool {
-	var list v1alpha1.ChaosExperimentList
-	if err := r.Kube.List(ctx, &list); err != nil {
+	all, err := lifecycle.UnfinishedExperiments(ctx, r.Kube, metav1.NamespaceAll)
+	if err != nil {
 		return nil // the fleet then connects to all agents with equal priority
 	}
+
 	nodes := map[string]bool{}
-	for i := range list.Items {
-		if e := &list.Items[i]; !lifecycle.Finished(e.Status.Phase) && lifecycle.Admitted(e) {
+	for i := range all {
+		e := &all[i]
+		if lifecycle.Admitted(e) {
 			for _, t := range e.Status.Targets {
 				nodes[t.Node] = true
 			}

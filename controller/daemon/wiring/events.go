@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -23,8 +22,6 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
-	"github.com/mooring-dev/mooring/controller/policy"
-	"github.com/mooring-dev/mooring/controller/resources/autoscale"
 )
 
 // Source converts events to keys. It only reads the cache. An unnecessary key is harmless, because its
@@ -47,12 +44,13 @@ func watched() []client.Object {
 
 // Register subscribes to the events of a cache.
 func (s *Source) Register(ctx context.Context, c cache.Cache) error {
+	var handlers []toolscache.ResourceEventHandlerRegistration
 	for _, o := range watched() {
 		informer, err := c.GetInformer(ctx, o)
 		if err != nil {
 			return err
 		}
-		_, err = informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
+		handler, err := informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
 			AddFunc:    func(o any) { s.Event(nil, o) },
 			UpdateFunc: func(old, new any) { s.Event(old, new) },
 			DeleteFunc: func(o any) {
@@ -65,12 +63,19 @@ func (s *Source) Register(ctx context.Context, c cache.Cache) error {
 		if err != nil {
 			return err
 		}
+
+		handlers = append(handlers, handler)
 	}
+
+	behind := func(handler toolscache.ResourceEventHandlerRegistration) bool { return !handler.HasSynced() }
+	s.r.Inventory.Selection.CompleteWhen(func() bool { return !slices.ContainsFunc(handlers, behind) })
 	return nil
 }
 
 // Event handles an object that was created (old is nil), updated or deleted (new is nil).
 func (s *Source) Event(old, new any) {
+	s.r.Inventory.Selection.Observe(old, new) // first, so that the reconciliation of a key sees its cause
+
 	leading := s.Leading.Load()
 	if h := &s.r.Handover; leading || h.Started.Load() && !h.Replaced.Load() {
 		s.r.Observe(old, new)
@@ -81,6 +86,10 @@ func (s *Source) Event(old, new any) {
 	if !leading {
 		return
 	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+
 	o := new
 	if o == nil {
 		o = old
@@ -88,13 +97,13 @@ func (s *Source) Event(old, new any) {
 	switch o := o.(type) {
 	case *corev1.Pod:
 		was, _ := old.(*corev1.Pod)
-		s.pod(was, o, new == nil)
+		s.pod(ctx, was, o, new == nil)
 	case *corev1.Service:
 		was, _ := old.(*corev1.Service)
-		s.service(was, o, new == nil)
+		s.service(ctx, was, o, new == nil)
 	case *v1alpha1.DatabasePolicy:
 		was, _ := old.(*v1alpha1.DatabasePolicy)
-		s.policy(was, o, new == nil)
+		s.policy(ctx, was, o, new == nil)
 	case *v1alpha1.ChaosExperiment:
 		s.add.Add(keyOf(KindChaos, o))
 		s.owner(o)
@@ -120,7 +129,7 @@ func (s *Source) Event(old, new any) {
 	case *v1alpha1.MooringConfig:
 		s.add.Add(keyOf(KindConfig, o))
 		if was, ok := old.(*v1alpha1.MooringConfig); !ok || new == nil || was.Generation != o.Generation {
-			s.schedulesIn(metav1.NamespaceAll)
+			s.schedules(ctx, metav1.NamespaceAll, func(*v1alpha1.ChaosSchedule) bool { return true })
 		}
 		if was, ok := old.(*v1alpha1.MooringConfig); !ok || new == nil || was.Spec.Chaos.Halt != o.Spec.Chaos.Halt {
 			s.throttlingNodes()
@@ -191,116 +200,15 @@ func (s *Source) allNodes() {
 	}
 }
 
-// pod handles an event of any pod, including the agents' pods.
-func (s *Source) pod(was, is *corev1.Pod, gone bool) {
-	if s.r.Place.Matches(is) {
-		s.add.Add(Key{Kind: KindAgents})
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	all, err := s.r.Inventory.Policies(ctx, is.Namespace, kube.NoCopy)
-	if err != nil {
-		return // the cache has not started; its initial events will follow
-	}
-	if gone && kube.PodTerminated(is) { // no policy matches it any more, but it counted as a lost member
-		is = is.DeepCopy()
-		is.Status.Phase = corev1.PodUnknown
-	}
-	if policy.IsGateway(all, is) {
-		s.policiesIn(is.Namespace)
-	}
-	matched := false
-	for i := range all {
-		p := &all[i]
-		if gone && slices.ContainsFunc(p.Status.Routes, isLost) { // the pod may be where the route led instead
-			s.add.Add(keyOf(KindPolicy, p))
-		}
-		if inventory.Matches(p, is) || was != nil && inventory.Matches(p, was) {
-			matched = true
-			if autoscale.Configured(p) && !gone {
-				s.add.Add(keyOf(KindAutoscale, p))
-			}
-			s.add.Add(keyOf(KindPolicy, p))
-		}
-	}
-	// The agent hides the texts of any pod until it has heard of it.
-	arrived := was == nil || was.Spec.NodeName == "" || was.UID != is.UID || !maps.Equal(was.Labels, is.Labels)
-	if is.Spec.NodeName != "" && (matched || arrived) {
-		s.add.Add(Key{Kind: KindNode, Name: is.Spec.NodeName})
-	}
-	if matched {
-		s.resizes(ctx, is, true)
-	}
-}
-
-func isLost(route v1alpha1.Route) bool { return route.LostAt != nil }
-
-// service enqueues the policies to whose pods a Service leads or has led.
-func (s *Source) service(was, is *corev1.Service, gone bool) {
-	if was != nil && !gone && equality.Semantic.DeepEqual(was.Spec, is.Spec) {
-		return
-	}
-	if len(is.Spec.Selector) == 0 { // only its endpoints show where it leads
-		s.policiesIn(is.Namespace)
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-
-	// These fail only before the cache has started, and its initial events will follow.
-	all, _ := s.r.Inventory.Policies(ctx, is.Namespace, kube.NoCopy)
-	var pods corev1.PodList
-	_ = s.r.Kube.List(ctx, &pods, client.InNamespace(is.Namespace), client.MatchingLabels(is.Spec.Selector), kube.NoCopy)
-
-	named := func(route v1alpha1.Route) bool { return route.Name == is.Name }
-	for i := range all {
-		p := &all[i]
-		concerned := slices.ContainsFunc(p.Status.Routes, named)
-		for j := 0; j < len(pods.Items) && !concerned; j++ {
-			concerned = inventory.Matches(p, &pods.Items[j])
-		}
-		if concerned {
-			s.add.Add(keyOf(KindPolicy, p))
-		}
-	}
-}
-
-// policy handles an event of a policy. It enqueues all policies of the namespace, which may conflict
-// with it, and all nodes, which may run its pods.
-func (s *Source) policy(was, is *v1alpha1.DatabasePolicy, gone bool) {
-	if was != nil && !gone && was.Generation == is.Generation && was.UID == is.UID {
-		return
-	}
-	s.add.Add(keyOf(KindPolicy, is))
-	if autoscale.Configured(is) || was != nil && autoscale.Configured(was) {
-		s.add.Add(keyOf(KindAutoscale, is))
-	}
-	s.policiesIn(is.Namespace)
-	s.schedulesIn(is.Namespace)
-	s.allNodes()
-}
-
-// schedulesIn enqueues the schedules of a namespace, so that their runs are checked again.
-func (s *Source) schedulesIn(namespace string) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-
+// schedules enqueues the wanted schedules of a namespace, so that their runs are checked again.
+func (s *Source) schedules(ctx context.Context, namespace string, wanted func(*v1alpha1.ChaosSchedule) bool) {
 	var all v1alpha1.ChaosScheduleList
 	_ = s.r.Kube.List(ctx, &all, client.InNamespace(namespace), kube.NoCopy) // it fails only before the cache has started
+
 	for i := range all.Items {
-		s.add.Add(keyOf(KindSchedule, &all.Items[i]))
-	}
-}
-
-// policiesIn enqueues the policies of a namespace.
-func (s *Source) policiesIn(namespace string) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-
-	all, _ := s.r.Inventory.Policies(ctx, namespace, kube.NoCopy) // it fails only before the cache has started
-	for i := range all {
-		s.add.Add(keyOf(KindPolicy, &all[i]))
+		if wanted(&all.Items[i]) {
+			s.add.Add(keyOf(KindSchedule, &all.Items[i]))
+		}
 	}
 }
 
@@ -312,27 +220,8 @@ func (s *Source) Agent(node string) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	s.add.Add(Key{Kind: KindNode, Name: node})
-	var pods corev1.PodList
-	if err := s.r.Kube.List(ctx, &pods, client.MatchingFields{kube.PodsByNode: node}, kube.NoCopy); err != nil {
-		return
-	}
-	for i := range pods.Items {
-		pod := &pods.Items[i]
-		all, err := s.r.Inventory.Policies(ctx, pod.Namespace, kube.NoCopy)
-		if err != nil {
-			return
-		}
-		for p := range all {
-			if inventory.Matches(&all[p], pod) {
-				if autoscale.Scales(&all[p]) {
-					s.add.Add(keyOf(KindAutoscale, &all[p]))
-				}
-				s.add.Add(keyOf(KindPolicy, &all[p]))
-				s.resizes(ctx, pod, false)
-			}
-		}
-	}
 	s.experiments(ctx, node)
+	s.policiesOn(ctx, node)
 }
 
 // Verdict handles a change in the state of a policy's member. Experiments and resizes poll that state.
@@ -364,43 +253,58 @@ func (s *Source) experiments(ctx context.Context, node string) {
 			s.add.Add(Key{Kind: KindConfig, Name: v1alpha1.ConfigName})
 		}
 	}
-	var list v1alpha1.ChaosExperimentList
-	if s.r.Kube.List(ctx, &list, kube.NoCopy) != nil {
-		return
-	}
-	for i := range list.Items {
-		e := &list.Items[i]
+
+	all, _ := lifecycle.UnfinishedExperiments(ctx, s.r.Kube, metav1.NamespaceAll) // it fails only before the cache has started
+	for i := range all {
+		e := &all[i]
 		here := slices.ContainsFunc(e.Status.Targets, func(t v1alpha1.ChaosTargetStatus) bool { return t.Node == node })
-		if !lifecycle.Finished(e.Status.Phase) && (here || !lifecycle.Admitted(e) && s.r.Term.Waited(e.CreationTimestamp.Time) <= lifecycle.StartGrace) {
+		if here || !lifecycle.Admitted(e) && s.r.Term.Waited(e.CreationTimestamp.Time) <= lifecycle.StartGrace {
 			s.add.Add(keyOf(KindChaos, e))
 		}
 	}
 }
 
-// resizes enqueues the resizes that target a pod or wait to start in its namespace. If includeRecreated
-// is true, it includes finished resizes whose target was replaced by this pod.
-func (s *Source) resizes(ctx context.Context, pod *corev1.Pod, includeRecreated bool) {
-	var list v1alpha1.InstanceResizeList
-	if s.r.Kube.List(ctx, &list, client.InNamespace(pod.Namespace), kube.NoCopy) != nil {
-		return
-	}
-	for i := range list.Items {
-		z := &list.Items[i]
-		at := slices.IndexFunc(z.Status.Targets, func(t v1alpha1.ResizeTargetStatus) bool { return t.Pod == pod.Name })
-		due := at >= 0 || len(z.Status.Targets) == 0
-		if lifecycle.ResizeFinished(z.Status.Phase) {
-			due = includeRecreated && at >= 0 && z.Status.Targets[at].UID != string(pod.UID)
-		}
-		if due {
+// resizes enqueues the unfinished resizes that target a pod, or wait to start under one of its policies.
+func (s *Source) resizes(ctx context.Context, pod *corev1.Pod, policies []v1alpha1.DatabasePolicy) {
+	all, _ := lifecycle.UnfinishedResizes(ctx, s.r.Kube, pod.Namespace) // it fails only before the cache has started
+	isPod := func(t v1alpha1.ResizeTargetStatus) bool { return t.Pod == pod.Name }
+
+	for i := range all {
+		z := &all[i]
+		waits := len(z.Status.Targets) == 0 && hasPolicy(policies, z.Spec.Target.Policy)
+		if waits || slices.ContainsFunc(z.Status.Targets, isPod) {
 			s.add.Add(keyOf(KindResize, z))
 		}
 	}
 }
 
-// EnqueueAll enqueues all objects at the start of a leadership term.
-func (s *Source) EnqueueAll(ctx context.Context) error {
+// recreated enqueues the finished resizes whose target a pod has replaced.
+func (s *Source) recreated(ctx context.Context, pod *corev1.Pod) {
+	all, _ := lifecycle.ResizesOfPod(ctx, s.r.Kube, pod.Namespace, pod.Name) // it fails only before the cache has started
+	replaced := func(t v1alpha1.ResizeTargetStatus) bool { return t.Pod == pod.Name && t.UID != string(pod.UID) }
+
+	for i := range all {
+		z := &all[i]
+		if lifecycle.ResizeFinished(z.Status.Phase) && slices.ContainsFunc(z.Status.Targets, replaced) {
+			s.add.Add(keyOf(KindResize, z))
+		}
+	}
+}
+
+// EnqueueUrgent enqueues the agents, the kill switch and the unfinished experiments at the start of a leadership term.
+func (s *Source) EnqueueUrgent(ctx context.Context) error {
 	s.add.Add(Key{Kind: KindAgents})
 	s.add.Add(Key{Kind: KindConfig, Name: v1alpha1.ConfigName})
+
+	all, err := lifecycle.UnfinishedExperiments(ctx, s.r.Kube, metav1.NamespaceAll)
+	for i := range all {
+		s.add.Add(keyOf(KindChaos, &all[i]))
+	}
+	return err
+}
+
+// EnqueueAll enqueues the rest after EnqueueUrgent.
+func (s *Source) EnqueueAll(ctx context.Context) error {
 	s.pools()
 	for _, optional := range []Kind{KindUsers, KindTopology, KindWebhook, KindAdmission, KindExtender} {
 		if s.r.byKind[optional] != nil {
@@ -408,7 +312,7 @@ func (s *Source) EnqueueAll(ctx context.Context) error {
 		}
 	}
 	add := func(k Kind, list client.ObjectList) error {
-		return errors.Join(s.r.Kube.List(ctx, list), meta.EachListItem(list, func(o runtime.Object) error {
+		return errors.Join(s.r.Kube.List(ctx, list, kube.NoCopy), meta.EachListItem(list, func(o runtime.Object) error {
 			s.add.Add(keyOf(k, o.(client.Object)))
 			return nil
 		}))

@@ -1,10 +1,15 @@
 package wiring
 
 import (
+	"context"
 	"fmt"
 	"time"
 
 	"k8s.io/client-go/util/workqueue"
+
+	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
 )
 
 const (
@@ -16,36 +21,71 @@ const (
 // Queue contains the keys that wait to be reconciled.
 type Queue = workqueue.TypedRateLimitingInterface[Key]
 
-// Queues separates work by urgency. Faults have their own queue, so that a lease renewal or an abort does
-// not wait behind updates from a thousand nodes. The kill switch also has its own, so that it does not
-// wait for agents that are slow to start faults.
-type Queues struct{ halt, faults, rest Queue }
+// Queues separates work by urgency, so that nothing which ends a fault waits for a first pass.
+type Queues struct {
+	// Halt has the kill switch, and what it needs.
+	Halt Queue
+	// Triage has the keys whose urgency depends on the state of their objects; see After.
+	Triage Queue
+	// Drills has the workflows, the experiments that do not run, and the policies under a fault, whose reconciliation
+	// finds lost members.
+	Drills Queue
+	Rest   Queue
+}
 
 // NewQueues returns empty queues.
 func NewQueues() Queues {
 	make := func() Queue {
 		return workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[Key](minBackoff, maxBackoff))
 	}
-	return Queues{halt: make(), faults: make(), rest: make()}
+	return Queues{Halt: make(), Triage: make(), Drills: make(), Rest: make()}
 }
 
 // All returns each queue.
-func (l Queues) All() []Queue { return []Queue{l.halt, l.faults, l.rest} }
+func (l Queues) All() []Queue { return []Queue{l.Halt, l.Triage, l.Drills, l.Rest} }
 
-// Add adds a key to the queue for its kind.
-func (l Queues) Add(k Key) {
+// Of returns the queue in which a key starts.
+func (l Queues) Of(k Key) Queue {
 	switch k.Kind {
-	case KindConfig, KindUsers, KindAdmission: // the previous leader serves these webhooks only briefly
-		l.halt.Add(k)
-	case KindChaos, KindWorkflow:
-		l.faults.Add(k)
+	case KindConfig, KindAgents, KindUsers, KindAdmission: // the previous leader serves these webhooks only briefly
+		return l.Halt
+	case KindChaos, KindPolicy:
+		return l.Triage
+	case KindWorkflow:
+		return l.Drills
 	default:
-		l.rest.Add(k)
+		return l.Rest
 	}
 }
 
+// After returns the queue that follows Triage for a key. It is nil for a running experiment, which must not wait.
+func (l Queues) After(ctx context.Context, c *kube.Client, k Key) Queue {
+	if k.Kind == KindPolicy {
+		faults, _ := lifecycle.RunningExperiments(ctx, c, k.Namespace, k.Name) // the reconciliation reports an error
+		if len(faults) > 0 {
+			return l.Drills
+		}
+		return l.Rest
+	}
+
+	var e v1alpha1.ChaosExperiment
+	err := c.Get(ctx, k.Object(), &e, kube.NoCopy)
+	if err != nil || lifecycle.Finished(e.Status.Phase) || !lifecycle.Admitted(&e) && !c.Outdated(&e) {
+		return l.Drills
+	}
+	return nil
+}
+
+// Add adds a key to the queue for its kind.
+func (l Queues) Add(k Key) { l.Of(k).Add(k) }
+
 // Len returns the number of waiting keys.
-func (l Queues) Len() int { return l.halt.Len() + l.faults.Len() + l.rest.Len() }
+func (l Queues) Len() (n int) {
+	for _, q := range l.All() {
+		n += q.Len()
+	}
+	return n
+}
 
 // Wake unblocks every worker with a key that has no kind, so that the worker checks its context.
 func (l Queues) Wake(workers int) {

@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/leader"
+	"github.com/mooring-dev/mooring/controller/cluster/retention"
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/drills/archive"
 	"github.com/mooring-dev/mooring/controller/drills/experiment"
@@ -80,6 +81,7 @@ type Reconcilers struct {
 	Inventory   *inventory.Inventory
 	Clusters    *clusters.Reader
 	Trends      *trends.Store
+	Retention   *retention.Collector
 	Syncer      *policy.Syncer
 	Liveness    *policy.Liveness
 	Planner     *experiment.Planner
@@ -113,6 +115,7 @@ func New(d Dependencies) *Reconcilers {
 		Namespace: d.Place.Namespace,
 		Now:       d.Now,
 	}
+	r.Retention = &retention.Collector{Kube: d.Kube, Log: d.Log, Now: d.Now}
 	requesters := requester.NewRegistry(d.Kube, d.Place.Namespace)
 	d.Kube.BeforeWrite = requesters.RecordOwn
 	r.trail = requester.NewTrail(requesters, d.Log)
@@ -196,6 +199,7 @@ func (r *Reconcilers) enforceAdmission(self types.NamespacedName) {
 // StartTerm resets the state that is valid for one leadership term.
 func (r *Reconcilers) StartTerm() {
 	r.Term.Start()
+	r.Kube.StartTerm()
 	r.Syncer.ResetTerm()
 	r.Liveness.ResetTerm()
 }

@@ -45,14 +45,18 @@ func (r *Reconcilers) Observe(old, new any) {
 	}
 }
 
-// CatchUp reports the changes that no leader has seen. It must run before the reconcilers update any status.
-func (r *Reconcilers) CatchUp(ctx context.Context) {
+// Missed returns a function that reports the changes that no leader has seen. Call it before the reconcilers update any
+// status. Its result can be called later.
+func (r *Reconcilers) Missed(ctx context.Context) (report func()) {
 	all, err := r.userObjects(ctx)
 	if err != nil {
 		r.Log.Error("cannot report the changes that were made without a leader", "component", "controller", "err", err)
 	}
-	for _, o := range all {
-		r.trail.CatchUp(o)
+
+	return func() {
+		for _, o := range all {
+			r.trail.CatchUp(o)
+		}
 	}
 }
 

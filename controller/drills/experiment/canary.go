@@ -71,15 +71,16 @@ func (pl *Planner) checkCanaryService(ctx context.Context, namespace string, c *
 // checkNoMeasurement rejects an experiment while the canary is still measuring a finished experiment in
 // the same database cluster. The canary would attribute the new downtime to the earlier fault.
 func (r *Reconciler) checkNoMeasurement(ctx context.Context, e *v1alpha1.ChaosExperiment, p *resolution) (*kube.Rejection, error) {
-	var list v1alpha1.ChaosExperimentList
-	if err := r.kube.List(ctx, &list, client.InNamespace(e.Namespace), kube.NoCopy); err != nil {
-		return nil, fmt.Errorf("list experiments: %w", err)
+	recent, err := lifecycle.RecentExperiments(ctx, r.kube, e.Namespace, r.now())
+	if err != nil {
+		return nil, err
 	}
+
 	targeted := func(t v1alpha1.ChaosTargetStatus) bool {
 		return slices.ContainsFunc(p.targets, func(own v1alpha1.ChaosTargetStatus) bool { return own.Cluster == t.Cluster })
 	}
-	for i := range list.Items {
-		o := &list.Items[i]
+	for i := range recent {
+		o := &recent[i]
 		if lifecycle.CanaryMeasuring(o) && lifecycle.Finished(o.Status.Phase) && o.Status.EndedAt != nil &&
 			r.now().Sub(o.Status.EndedAt.Time) < faultspec.CanaryResultWithin(o.Spec.Canary) &&
 			o.Spec.Target.Policy == e.Spec.Target.Policy && slices.ContainsFunc(o.Status.Targets, targeted) {

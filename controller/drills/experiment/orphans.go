@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -36,8 +37,8 @@ var ourFault = sync.OnceValue(func() *regexp.Regexp {
 })
 
 // Collect stops the orphaned faults in an agent's status. A fault can become orphaned if its start
-// request completes after timing out. Stopping a fault is always safe, but Collect first confirms with
-// the API server that no experiment lists it.
+// request completes after timing out. Stopping a fault is always safe, but Collect first confirms that no
+// experiment lists it, also in a version that the cache lacks.
 func (oc *OrphanCollector) Collect(ctx context.Context, node string, s fleet.Status) error {
 	if len(s.Reply.GetFaults()) == 0 {
 		return nil
@@ -52,12 +53,13 @@ func (oc *OrphanCollector) Collect(ctx context.Context, node string, s fleet.Sta
 	if len(suspects) == 0 {
 		return nil
 	}
-	for _, reader := range []client.Reader{oc.kube, oc.kube.Live} {
-		var list v1alpha1.ChaosExperimentList
-		if err := reader.List(ctx, &list, kube.NoCopy); err != nil {
-			return fmt.Errorf("list experiments: %w", err)
+	for _, reader := range []client.Reader{oc.kube, oc.kube.Current()} {
+		all, err := lifecycle.UnfinishedExperiments(ctx, reader, metav1.NamespaceAll)
+		if err != nil {
+			return err
 		}
-		suspects = slices.DeleteFunc(suspects, func(uid string) bool { return listed(list.Items, uid) })
+
+		suspects = slices.DeleteFunc(suspects, func(uid string) bool { return listed(all, uid) })
 		if len(suspects) == 0 {
 			return nil
 		}
@@ -74,12 +76,9 @@ func (oc *OrphanCollector) Collect(ctx context.Context, node string, s fleet.Sta
 	return nil
 }
 
-// listed reports whether an unfinished experiment has the fault in its status.
+// listed reports whether an experiment has the fault in its status.
 func listed(all []v1alpha1.ChaosExperiment, uid string) bool {
 	for i := range all {
-		if lifecycle.Finished(all[i].Status.Phase) {
-			continue
-		}
 		for _, t := range all[i].Status.Targets {
 			if t.FaultUID == uid {
 				return true

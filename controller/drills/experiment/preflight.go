@@ -2,7 +2,6 @@ package experiment
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -75,13 +74,6 @@ func (pl *Planner) mayPass(ctx context.Context, e *v1alpha1.ChaosExperiment, no 
 
 // hasFault reports whether another experiment is in progress under the policy of e.
 func (pl *Planner) hasFault(ctx context.Context, e *v1alpha1.ChaosExperiment) (bool, error) {
-	var all v1alpha1.ChaosExperimentList
-	err := pl.kube.List(ctx, &all, client.InNamespace(e.Namespace), kube.NoCopy)
-	if err != nil {
-		return false, fmt.Errorf("list experiments: %w", err)
-	}
-
-	return slices.ContainsFunc(all.Items, func(other v1alpha1.ChaosExperiment) bool {
-		return other.Spec.Target.Policy == e.Spec.Target.Policy && lifecycle.Admitted(&other) && !lifecycle.Finished(other.Status.Phase)
-	}), nil
+	running, err := lifecycle.RunningExperiments(ctx, pl.kube, e.Namespace, e.Spec.Target.Policy)
+	return len(running) > 0, err
 }

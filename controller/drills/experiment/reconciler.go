@@ -110,6 +110,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ok, err := r.kube.Fetch(ctx, "experiment", name, &e); !ok {
 		return 0, err
 	}
+
+	// An experiment that has just been admitted must renew its leases, and not wait for the gate again.
+	if !lifecycle.Admitted(&e) && r.kube.Outdated(&e) {
+		e = v1alpha1.ChaosExperiment{}
+		err := r.kube.Live.Get(kube.Urgent(ctx), name, &e)
+		if err != nil {
+			return 0, client.IgnoreNotFound(err)
+		}
+	}
+
 	switch {
 	case lifecycle.Finished(e.Status.Phase):
 		r.Forget(&e)
@@ -308,6 +318,7 @@ func sameTarget(a, b v1alpha1.ChaosTargetStatus) bool {
 
 // follow starts, renews and stops the faults of an admitted experiment, and writes the result to its status and to e.
 func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, admittedNow bool) (time.Duration, error) {
+	ctx = kube.Urgent(ctx)
 	if e.Spec.Fault.PodKill != nil {
 		return r.followPods(ctx, e, admittedNow)
 	}

@@ -2,14 +2,13 @@ package experiment
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
-	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
 	"github.com/mooring-dev/mooring/controller/safety/disruption"
 )
@@ -41,13 +40,12 @@ func (r *Reconciler) yieldsAtStartTime(ctx context.Context, e *v1alpha1.ChaosExp
 		return false, nil
 	}
 
-	var all v1alpha1.ChaosExperimentList
-	err := r.kube.List(ctx, &all, kube.NoCopy)
+	all, err := lifecycle.UnfinishedExperiments(ctx, r.kube, metav1.NamespaceAll)
 	if err != nil {
-		return false, fmt.Errorf("list experiments: %w", err)
+		return false, err
 	}
 
-	return slices.ContainsFunc(all.Items, func(other v1alpha1.ChaosExperiment) bool {
+	return slices.ContainsFunc(all, func(other v1alpha1.ChaosExperiment) bool {
 		return r.justDue(&other) && disruption.Precedes(&other, e)
 	}), nil
 }

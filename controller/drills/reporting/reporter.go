@@ -133,7 +133,7 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 		return agentPoll, nil
 	}
 	// Create one report at a time to limit memory. Do not wait for the lock, because this worker may be
-	// needed to renew a fault's lease.
+	// needed to start an experiment.
 	if !r.mu.TryLock() {
 		return time.Second, nil
 	}
@@ -185,16 +185,13 @@ func (r *Reporter) ReportWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow
 	if !r.incomplete(w.Status.Report, w.Status.ReportURL) || ended.IsZero() || late > reportUntil {
 		return 0, nil
 	}
-	var all v1alpha1.ChaosExperimentList
-	if err := r.kube.Live.List(ctx, &all, client.InNamespace(w.Namespace)); err != nil {
-		return 0, fmt.Errorf("list experiments: %w", err)
+	all, err := lifecycle.ExperimentsOf(ctx, r.kube.Current(), w)
+	if err != nil {
+		return 0, err
 	}
 	own := map[string]*v1alpha1.ChaosExperiment{}
-	for i := range all.Items {
-		e := &all.Items[i]
-		if !metav1.IsControlledBy(e, w) {
-			continue
-		}
+	for i := range all {
+		e := &all[i]
 		own[e.Name] = e
 		within := faultspec.VerdictWithin + faultspec.CanaryResultWithin(e.Spec.Canary)
 		// An aborted or failed workflow has not waited for its verdicts, so wait here.

@@ -274,22 +274,24 @@ func (x scheduled) String() string {
 
 // runsOf lists a schedule's runs, oldest first.
 func (r *Reconciler) runsOf(ctx context.Context, s *v1alpha1.ChaosSchedule) ([]scheduled, error) {
-	var experiments v1alpha1.ChaosExperimentList
-	if err := r.kube.List(ctx, &experiments, client.InNamespace(s.Namespace)); err != nil {
-		return nil, fmt.Errorf("list experiments: %w", err)
+	experiments, err := lifecycle.ExperimentsOf(ctx, r.kube, s)
+	if err != nil {
+		return nil, err
 	}
-	var workflows v1alpha1.ChaosWorkflowList
-	if err := r.kube.List(ctx, &workflows, client.InNamespace(s.Namespace)); err != nil {
-		return nil, fmt.Errorf("list workflows: %w", err)
+
+	workflows, err := lifecycle.WorkflowsOf(ctx, r.kube, s)
+	if err != nil {
+		return nil, err
 	}
+
 	var own []scheduled
-	for i := range experiments.Items {
-		own = append(own, scheduled{experiment: &experiments.Items[i]})
+	for i := range experiments {
+		own = append(own, scheduled{experiment: experiments[i].DeepCopy()})
 	}
-	for i := range workflows.Items {
-		own = append(own, scheduled{workflow: &workflows.Items[i]})
+	for i := range workflows {
+		own = append(own, scheduled{workflow: workflows[i].DeepCopy()})
 	}
-	own = slices.DeleteFunc(own, func(x scheduled) bool { return !metav1.IsControlledBy(x.object(), s) })
+
 	// The name of a run ends with its due time.
 	slices.SortFunc(own, func(a, b scheduled) int { return strings.Compare(a.object().GetName(), b.object().GetName()) })
 	return own, nil

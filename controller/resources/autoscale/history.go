@@ -31,13 +31,15 @@ type history []*v1alpha1.InstanceResize
 
 // resizesOf lists the resizes of a policy, except dry runs and NUMA pins.
 func resizesOf(ctx context.Context, reader client.Reader, p *v1alpha1.DatabasePolicy) (history, error) {
-	var list v1alpha1.InstanceResizeList
-	if err := reader.List(ctx, &list, client.InNamespace(p.Namespace), kube.NoCopy); err != nil {
-		return nil, fmt.Errorf("list resizes: %w", err)
+	all, err := lifecycle.ResizesOfPolicy(ctx, reader, p.Namespace, p.Name)
+	if err != nil {
+		return nil, err
 	}
+
 	var h history
-	for i := range list.Items {
-		if z := &list.Items[i]; z.Spec.Target.Policy == p.Name && !z.Spec.DryRun && z.Spec.NUMA == nil {
+	for i := range all {
+		z := &all[i]
+		if !z.Spec.DryRun && z.Spec.NUMA == nil {
 			h = append(h, z)
 		}
 	}

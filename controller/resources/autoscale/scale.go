@@ -239,7 +239,7 @@ func (p *pass) dryRun(ctx context.Context, c *cluster, z *v1alpha1.InstanceResiz
 
 // checkCacheCurrent prevents a duplicate of a resize that the cache does not show yet.
 func (p *pass) checkCacheCurrent(ctx context.Context) *kube.Rejection {
-	live, err := resizesOf(ctx, p.kube.Live, p.policy)
+	live, err := resizesOf(ctx, p.kube.Current(), p.policy)
 	if err != nil {
 		return notChecked(err)
 	}

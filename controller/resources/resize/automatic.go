@@ -2,11 +2,9 @@ package resize
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -62,20 +60,21 @@ func unattended(z *v1alpha1.InstanceResize) bool {
 }
 
 // checkSuperseded rejects a resize that restores a recreated pod's size if a user has resized that pod
-// in the meantime. It reads from the API server, because the cache may not show the user's resize as
-// finished yet.
+// in the meantime. The cache alone may not show the user's resize as finished yet.
 func (r *Reconciler) checkSuperseded(
 	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
 ) (*kube.Rejection, error) {
 	if !lifecycle.Reapplies(z) {
 		return nil, nil
 	}
-	var all v1alpha1.InstanceResizeList
-	if err := r.kube.Live.List(ctx, &all, client.InNamespace(z.Namespace)); err != nil {
-		return nil, fmt.Errorf("list resizes: %w", err)
+
+	all, err := lifecycle.ResizesOfPod(ctx, r.kube.Current(), z.Namespace, x.Pod)
+	if err != nil {
+		return nil, err
 	}
+
 	resized := func(t v1alpha1.ResizeTargetStatus) bool { return t.UID == x.UID && t.State == crdtypes.TargetVerified }
-	for _, other := range all.Items {
+	for _, other := range all {
 		if lifecycle.Overlap(z, &other) && !lifecycle.Reapplies(&other) && slices.ContainsFunc(other.Status.Targets, resized) {
 			return kube.Reject("Changed", "InstanceResize %q has given pod %q a newer size", other.Name, x.Pod), nil
 		}

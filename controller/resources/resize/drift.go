@@ -161,16 +161,16 @@ func (dd *driftDetector) compare(
 
 // notSuperseded returns the resources of a resize that no later resize has changed on the pod.
 func (dd *driftDetector) notSuperseded(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (*v1alpha1.ResizeResources, error) {
-	var all v1alpha1.InstanceResizeList
-	if err := dd.kube.List(ctx, &all, client.InNamespace(z.Namespace)); err != nil {
-		return nil, fmt.Errorf("list resizes: %w", err)
+	all, err := lifecycle.ResizesOfPod(ctx, dd.kube, z.Namespace, x.Pod)
+	if err != nil {
+		return nil, err
 	}
 	want, err := notAutoscaled(ctx, dd.kube, z)
 	if err != nil {
 		return nil, err
 	}
-	for i := range all.Items {
-		later := &all.Items[i]
+	for i := range all {
+		later := &all[i]
 		if lifecycle.Reapplies(later) {
 			continue
 		}
@@ -211,7 +211,7 @@ func lostText(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) string
 // LostSizes describes each pod that was recreated without the size that a resize gave it.
 func LostSizes(ctx context.Context, c *kube.Client) (map[types.NamespacedName]string, error) {
 	var all v1alpha1.InstanceResizeList
-	if err := c.List(ctx, &all); err != nil {
+	if err := c.List(ctx, &all, kube.NoCopy); err != nil {
 		return nil, fmt.Errorf("list resizes: %w", err)
 	}
 	lost := map[types.NamespacedName]string{}

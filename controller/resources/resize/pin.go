@@ -168,12 +168,7 @@ func (r *Reconciler) admitPin(ctx context.Context, z *v1alpha1.InstanceResize) (
 		return heldInterval, r.status.update(ctx, z, after)
 	}
 
-	record := func(ctx context.Context, blocker string) error {
-		if blocker != "" {
-			setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, blocker)
-			return r.status.update(ctx, z, after)
-		}
-
+	start := func(ctx context.Context) error {
 		x.State = crdtypes.TargetResizing
 		x.StartedAt = kube.MicroTime(r.now())
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, fmt.Sprintf("the placement of %q is being changed", x.Pod))
@@ -182,15 +177,16 @@ func (r *Reconciler) admitPin(ctx context.Context, z *v1alpha1.InstanceResize) (
 
 	// The cache answers first, which spares the API server during a long wait.
 	blocker, err := r.gate.ResizeBlocker(ctx, r.kube, after, 0)
+	if blocker == "" && err == nil {
+		blocker, err = r.gate.AdmitResize(ctx, after.DeepCopy(), 0, nil, start)
+	}
+
 	switch {
 	case err != nil:
 		return 0, err
 	case blocker != "":
-		return waitInterval, record(ctx, blocker)
-	}
-
-	if err := r.gate.AdmitResize(ctx, after.DeepCopy(), 0, record); err != nil || x.State == crdtypes.TargetPending {
-		return waitInterval, err
+		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, blocker)
+		return waitInterval, r.status.update(ctx, z, after)
 	}
 	return r.stepPin(ctx, z)
 }

@@ -120,7 +120,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	}
 	planned := z.DeepCopy()
 	planned.Status.Targets = targets
-	return targets, checkQuota(ctx, pl.kube.Live, pl.agents.Status, planned), nil
+	return targets, checkQuota(ctx, pl.kube.Current(), pl.agents.Status, planned), nil
 }
 
 // requireFourEyes raises the approvals of a resize to what the policy's fourEyes needs.

@@ -24,7 +24,7 @@ type agentStatus func(node string) (fleet.Status, error)
 
 // checkQuota adds up the pending targets against the ResourceQuotas, because the API server checks only one pod at a
 // time. It sees nothing of the limits that agents write, so those are also checked against the LimitRanges. The reader
-// must not be a cache. To prevent a race with other resizes, call it from the callback of Gate.AdmitResize.
+// is kube.Client.Current. To prevent a race with other resizes, call it from the precondition of Gate.AdmitResize.
 func checkQuota(ctx context.Context, reader client.Reader, agents agentStatus, z *v1alpha1.InstanceResize) *kube.Rejection {
 	want := &z.Spec.Resources
 	pending := slices.DeleteFunc(slices.Clone(z.Status.Targets), func(x v1alpha1.ResizeTargetStatus) bool {
@@ -103,7 +103,7 @@ func readNamespace(
 	// Read the resizes before the agents' status, so that a resize that finishes in between is still
 	// counted.
 	for _, list := range []client.ObjectList{&resizes, &policies, &pods} {
-		if err := reader.List(ctx, list, in); err != nil {
+		if err := reader.List(ctx, list, in, kube.NoCopy); err != nil {
 			return nil, fmt.Errorf("read the namespace's usage: %w", err)
 		}
 	}

@@ -57,7 +57,9 @@ type Gate interface {
 	ResizeBlocker(ctx context.Context, reader client.Reader, z *v1alpha1.InstanceResize, i int) (string, error)
 	MaintenanceBlocker(ctx context.Context, z *v1alpha1.InstanceResize) (string, error)
 	BusyTargets(ctx context.Context, reader client.Reader, z *v1alpha1.InstanceResize) (map[string]string, error)
-	AdmitResize(ctx context.Context, z *v1alpha1.InstanceResize, i int, record func(context.Context, string) error) error
+	AdmitResize(
+		ctx context.Context, z *v1alpha1.InstanceResize, i int, precondition disruption.Precondition, record func(context.Context) error,
+	) (blocker string, err error)
 }
 
 // Reconciler reconciles InstanceResizes.
@@ -436,31 +438,39 @@ func (r *Reconciler) prepareTarget(ctx context.Context, z *v1alpha1.InstanceResi
 // in after. Otherwise it records what the resize is waiting for. It returns a rejection if the remaining
 // targets no longer fit the namespace's quota.
 func (r *Reconciler) admit(ctx context.Context, z, after *v1alpha1.InstanceResize, i int) (admitted bool, no *kube.Rejection, err error) {
-	err = r.gate.AdmitResize(ctx, z, i, func(ctx context.Context, blocker string) error {
-		if blocker == "" && !lifecycle.RollingBack(z) {
-			// Another resize may have changed the pod after this reconciliation read it. In that case,
-			// retry in the next reconciliation.
-			if same, err := r.observer.hasOriginalSize(ctx, z, &after.Status.Targets[i]); !same {
-				return err
-			}
-			if exceeded := checkQuota(ctx, r.kube.Live, r.agents.Status, z); exceeded != nil && !exceeded.Transient {
-				no = exceeded
-				return nil
-			} else if exceeded != nil {
-				blocker = exceeded.Message
-			}
+	var exceeded *kube.Rejection
+	stillFits := func(ctx context.Context, reader client.Reader) (bool, error) {
+		if lifecycle.RollingBack(z) {
+			return true, nil
 		}
 
-		admitted = blocker == ""
-		if admitted {
-			return r.status.update(ctx, z, after)
+		// Another resize may have changed the pod after this reconciliation read it. In that case,
+		// retry in the next reconciliation.
+		same, err := r.observer.hasOriginalSize(ctx, z, &after.Status.Targets[i])
+		if !same {
+			return false, err
 		}
 
-		waiting := z.DeepCopy()
-		setCondition(waiting, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, blocker)
-		return r.status.update(ctx, z, waiting)
+		exceeded = checkQuota(ctx, reader, r.agents.Status, z)
+		return exceeded == nil, nil
+	}
+
+	blocker, err := r.gate.AdmitResize(ctx, z, i, stillFits, func(ctx context.Context) error {
+		admitted = true
+		return r.status.update(ctx, z, after)
 	})
-	return admitted, no, err
+	switch {
+	case err != nil, blocker == "" && exceeded == nil:
+		return admitted, nil, err
+	case exceeded != nil && !exceeded.Transient:
+		return false, exceeded, nil
+	case exceeded != nil:
+		blocker = exceeded.Message
+	}
+
+	waiting := z.DeepCopy()
+	setCondition(waiting, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, blocker)
+	return false, nil, r.status.update(ctx, z, waiting)
 }
 
 // waits reports whether a resize is waiting for other work and has changed nothing yet.

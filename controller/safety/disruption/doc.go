@@ -2,8 +2,9 @@
 // NUMA move may start, given the other work in the same database clusters. It owns the admission lock and the
 // record of recent admissions.
 //
-// Checker answers without reserving anything. Gate repeats the checks under the lock and holds it until the caller
-// has recorded its claim, so two claims cannot both be admitted without counting each other.
+// Checker answers without reserving anything. Gate repeats the checks with what the cache does not show yet, and
+// takes the lock only to have the claim recorded. If a claim that could matter was recorded in between, it checks
+// again, so two claims cannot both be admitted without counting each other.
 //
 // The rules are:
 //   - A database cluster keeps its majority, or stays within its policy's maxAffected. If no member votes, one

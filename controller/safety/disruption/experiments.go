@@ -128,7 +128,7 @@ func (ch *Checker) checkNode(
 	var all []*Claim
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		policies, err := ch.inventory.Policies(ctx, pod.Namespace)
+		policies, err := ch.inventory.Policies(ctx, pod.Namespace, kube.NoCopy)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -261,11 +261,12 @@ func (ch *Checker) checkQueue(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 // ahead lists the waiting experiments of all namespaces that precede e. The result is in queue order,
 // which keeps status messages stable.
 func (ch *Checker) ahead(ctx context.Context, e *v1alpha1.ChaosExperiment) ([]v1alpha1.ChaosExperiment, error) {
-	var all v1alpha1.ChaosExperimentList
-	if err := ch.kube.List(ctx, &all, kube.NoCopy); err != nil {
-		return nil, fmt.Errorf("list experiments: %w", err)
+	all, err := lifecycle.RecentExperiments(ctx, ch.kube, metav1.NamespaceAll, ch.now())
+	if err != nil {
+		return nil, err
 	}
-	first := slices.DeleteFunc(ch.active.withReserved(e, all.Items), func(o v1alpha1.ChaosExperiment) bool {
+
+	first := slices.DeleteFunc(ch.active.withReserved(e, all), func(o v1alpha1.ChaosExperiment) bool {
 		first := queued(&o) && Precedes(&o, e) || claims(&o, e)
 		return o.UID == e.UID || o.Spec.DryRun || !first || together(&o, e) || ch.term.CheckExperiment(&o) != nil
 	})

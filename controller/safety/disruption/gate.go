@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 	"github.com/mooring-dev/mooring/controller/cluster/leader"
+	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
 )
 
 // A Claim names the instances of one policy that an experiment would disrupt.
@@ -80,14 +83,14 @@ type Checker struct {
 	now        func() time.Time
 }
 
-// Gate admits disruptive work, one claim at a time. Its callbacks run under the admission lock and must not call an
-// Admit method.
+// Gate admits disruptive work so that no two claims miss each other. The callbacks that record work run under the
+// admission lock. They must not list anything or call an Admit method.
 type Gate struct {
 	*Checker
 
-	mu sync.Mutex
-	// movedAt is when the last NUMA move was admitted.
-	movedAt time.Time
+	admissions *admissions
+	// movedAt is when the last NUMA move was admitted, or nil.
+	movedAt atomic.Pointer[time.Time]
 }
 
 // NewGate returns a Gate that has admitted nothing.
@@ -95,54 +98,95 @@ func NewGate(
 	c *kube.Client, agents Agents, inv *inventory.Inventory, term *leader.Term, requesters Requesters, now func() time.Time,
 ) *Gate {
 	active := &tracker{kube: c, agents: agents, now: now, started: map[types.UID]time.Time{}}
-	return &Gate{Checker: &Checker{
+	return &Gate{admissions: newAdmissions(c), Checker: &Checker{
 		kube: c, agents: agents, inventory: inv, term: term, active: active, requesters: requesters, now: now,
 		stores: storeCache{answers: map[types.NamespacedName]storeAnswer{}},
 	}}
 }
 
-// lock takes the admission lock. The returned context bounds how long it is held.
-func (g *Gate) lock(ctx context.Context) (_ context.Context, unlock func()) {
-	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
-	g.mu.Lock()
-	return ctx, func() { g.mu.Unlock(); cancel() }
+// scopeOf returns admission.namespace for experiments of one namespace.
+func scopeOf(all ...*v1alpha1.ChaosExperiment) string {
+	onNode := func(e *v1alpha1.ChaosExperiment) bool { return lifecycle.NodeFault(&e.Spec.Fault) }
+	if len(all) == 0 || slices.ContainsFunc(all, onNode) {
+		return metav1.NamespaceAll
+	}
+	return all[0].Namespace
 }
 
-// AdmitExperiment resolves an experiment and checks whether it may start. It reads from the API server,
-// because the cache may not show work that has just started. If the experiment may start,
-// AdmitExperiment calls record, which must write the targets to the status and update e.
+func limitsExperiments(c *v1alpha1.MooringConfigSpec) bool {
+	return c.Chaos.MaxActive != nil || c.Chaos.MaxPerHour != nil
+}
+
+func limitsResizes(c *v1alpha1.MooringConfigSpec) bool { return c.Resize.MaxActive != nil }
+
+// AdmitExperiment resolves an experiment and checks whether it may start, also against work that the cache does not
+// show yet. If so, it calls record, which must write the targets to the status and update e.
 func (g *Gate) AdmitExperiment(
 	ctx context.Context, e *v1alpha1.ChaosExperiment, resolve Resolver, record func(context.Context) error,
+) (no *kube.Rejection, _ error) {
+	err := g.admissions.admit(ctx, admission{
+		namespace: scopeOf(e),
+		limited:   limitsExperiments,
+		check: func(ctx context.Context, reader client.Reader) (_ bool, err error) {
+			no, err = g.checkExperiment(ctx, reader, e, resolve)
+			return no == nil, err
+		},
+		record: func(ctx context.Context) error {
+			err := record(ctx)
+			if err == nil {
+				g.active.recordExperiment(e)
+			}
+			return err
+		},
+	})
+	return no, err
+}
+
+func (g *Gate) checkExperiment(
+	ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, resolve Resolver,
 ) (*kube.Rejection, error) {
-	ctx, unlock := g.lock(ctx)
-	defer unlock()
 	claim, no, err := resolve(ctx, e)
 	if no != nil || err != nil {
 		return no, err
 	}
-	if no, err := g.CheckLimits(ctx, g.kube.Live, e, claim.Policy); no != nil || err != nil {
+
+	no, err = g.CheckLimits(ctx, reader, e, claim.Policy)
+	if no != nil || err != nil {
 		return no, err
 	}
-	if no, err := g.CheckClusters(ctx, g.kube.Live, e, claim); no != nil || err != nil {
+
+	no, err = g.CheckClusters(ctx, reader, e, claim)
+	if no != nil || err != nil {
 		return no, err
 	}
-	if no, err := g.checkNotResizing(ctx, claim); no != nil || err != nil {
-		return no, err
-	}
-	if err := record(ctx); err != nil {
-		return nil, err
-	}
-	g.active.recordExperiment(e)
-	return nil, nil
+
+	return g.checkNotResizing(ctx, reader, claim)
 }
 
 // AdmitStep checks whether the experiments of a workflow step could start now, before they are created.
 // If so, it makes a reservation that blocks other steps until the experiments appear in the cache. A
 // standalone experiment can still start first.
-func (g *Gate) AdmitStep(ctx context.Context, all []*v1alpha1.ChaosExperiment, resolve Resolver) (*kube.Rejection, error) {
-	ctx, unlock := g.lock(ctx)
-	defer unlock()
+func (g *Gate) AdmitStep(ctx context.Context, all []*v1alpha1.ChaosExperiment, resolve Resolver) (no *kube.Rejection, _ error) {
+	err := g.admissions.admit(ctx, admission{
+		namespace: scopeOf(all...),
+		limited:   limitsExperiments,
+		check: func(ctx context.Context, reader client.Reader) (_ bool, err error) {
+			no, err = g.checkStep(ctx, reader, all, resolve)
+			return no == nil, err
+		},
+		record: func(context.Context) error {
+			g.active.reserve(all)
+			return nil
+		},
+	})
+	return no, err
+}
+
+func (g *Gate) checkStep(
+	ctx context.Context, reader client.Reader, all []*v1alpha1.ChaosExperiment, resolve Resolver,
+) (*kube.Rejection, error) {
 	g.active.expireReservations()
+
 	for _, e := range all {
 		claim, no, err := resolve(ctx, e)
 		switch {
@@ -151,35 +195,43 @@ func (g *Gate) AdmitStep(ctx context.Context, all []*v1alpha1.ChaosExperiment, r
 		case no != nil:
 			continue // waiting would not help
 		}
-		if no, err := g.checkNotResizing(ctx, claim); no != nil || err != nil {
+
+		no, err = g.checkNotResizing(ctx, reader, claim)
+		if no != nil || err != nil {
 			return no, err
 		}
 	}
-	if no, err := g.checkGroupSlots(ctx, all); no != nil || err != nil {
-		return no, err
-	}
-	g.active.reserve(all)
-	return nil, nil
+
+	return g.checkGroupSlots(ctx, all)
 }
 
-// AdmitResize checks whether the i-th target of a resize may start, reading from the API server. It then
-// calls record, which writes the outcome to the status. blocker describes what the target must wait for,
+// A Precondition is a check of the caller that other admissions can affect. It can be repeated.
+type Precondition func(context.Context, client.Reader) (met bool, err error)
+
+// AdmitResize checks whether the i-th target of a resize may start, and then the precondition, which can be nil. If both
+// pass, it calls record, which must write the start to the status. blocker describes what the target must wait for,
 // or is "".
 func (g *Gate) AdmitResize(
-	ctx context.Context, z *v1alpha1.InstanceResize, i int, record func(ctx context.Context, blocker string) error,
-) error {
+	ctx context.Context, z *v1alpha1.InstanceResize, i int, precondition Precondition, record func(context.Context) error,
+) (blocker string, _ error) {
 	asked, err := g.askBeforeResize(ctx, z, i)
 	if err != nil {
-		return err
+		return "", err
 	}
 
-	ctx, unlock := g.lock(ctx)
-	defer unlock()
-	blocker, err := g.resizeBlocker(ctx, g.kube.Live, z, i, asked)
-	if err != nil {
-		return err
-	}
-	return record(ctx, blocker)
+	err = g.admissions.admit(ctx, admission{
+		namespace: z.Namespace,
+		limited:   limitsResizes,
+		check: func(ctx context.Context, reader client.Reader) (_ bool, err error) {
+			blocker, err = g.resizeBlocker(ctx, reader, z, i, asked)
+			if blocker != "" || err != nil || precondition == nil {
+				return blocker == "", err
+			}
+			return precondition(ctx, reader)
+		},
+		record: record,
+	})
+	return blocker, err
 }
 
 // moveReportedWithin is how long a NUMA move may take to appear in the agent's status. A cached status
@@ -190,33 +242,59 @@ const moveReportedWithin = 20 * time.Second
 // both return "" if the move started, and otherwise the reason.
 func (g *Gate) AdmitMove(
 	ctx context.Context, pool string, in *agentpb.Instance, start func(context.Context) string,
-) (blocker string, err error) {
-	ctx, unlock := g.lock(ctx)
-	defer unlock()
-	if g.now().Sub(g.movedAt) < moveReportedWithin {
-		return "a move has just started, and the agent has not reported it yet", nil
+) (blocker string, _ error) {
+	namespace, _, _ := strings.Cut(in.GetPolicy(), "/")
+
+	err := g.admissions.admit(ctx, admission{
+		namespace: namespace,
+		check: func(ctx context.Context, reader client.Reader) (_ bool, err error) {
+			blocker, err = g.rebalanceBlocker(ctx, reader, pool, in)
+			return blocker == "", err
+		},
+		record: func(ctx context.Context) error {
+			blocker = g.unreportedMove() // it can be in another namespace
+			if blocker == "" {
+				blocker = start(ctx)
+			}
+			if blocker == "" {
+				g.movedAt.Store(new(g.now()))
+			}
+			return nil
+		},
+	})
+	return blocker, err
+}
+
+func (g *Gate) unreportedMove() string {
+	at := g.movedAt.Load()
+	if at == nil || g.now().Sub(*at) >= moveReportedWithin {
+		return ""
 	}
-	if c, err := kube.ChaosConfig(ctx, g.kube.Live); err != nil {
+	return "a move has just started, and the agent has not reported it yet"
+}
+
+func (g *Gate) rebalanceBlocker(ctx context.Context, reader client.Reader, pool string, in *agentpb.Instance) (string, error) {
+	blocker := g.unreportedMove()
+	if blocker != "" {
+		return blocker, nil
+	}
+
+	c, err := kube.ChaosConfig(ctx, reader)
+	if err != nil {
 		return "", err
-	} else if c.Halt {
+	}
+	if c.Halt {
 		return "rebalancing is paused while spec.chaos.halt of MooringConfig is set", nil
 	}
+
 	var p v1alpha1.NodePool
-	if err := g.kube.Live.Get(ctx, types.NamespacedName{Name: pool}, &p); client.IgnoreNotFound(err) != nil {
+	err = reader.Get(ctx, types.NamespacedName{Name: pool}, &p)
+	if client.IgnoreNotFound(err) != nil {
 		return "", fmt.Errorf("read node pool %q: %w", pool, err)
-	} else if err != nil || p.DeletionTimestamp != nil || p.Spec.Rebalance != v1alpha1.RebalanceQuietHours {
+	}
+	if err != nil || p.DeletionTimestamp != nil || p.Spec.Rebalance != v1alpha1.RebalanceQuietHours {
 		return "the node pool no longer requests rebalancing", nil
 	}
 
-	blocker, err = g.MoveBlocker(ctx, g.kube.Live, in)
-	if blocker != "" || err != nil {
-		return blocker, err
-	}
-
-	blocker = start(ctx)
-	if blocker == "" {
-		g.movedAt = g.now()
-	}
-
-	return blocker, nil
+	return g.MoveBlocker(ctx, reader, in)
 }

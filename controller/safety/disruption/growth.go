@@ -50,7 +50,7 @@ func (ch *Checker) resizedTargets(ctx context.Context, reader client.Reader, z *
 	}
 
 	shared := func(x v1alpha1.ResizeTargetStatus) bool { return pods[x.UID] }
-	others, err := ch.active.resizesInProgress(ctx, reader, z.Namespace, func(other *v1alpha1.InstanceResize) bool {
+	others, err := resizesInProgress(ctx, reader, z.Namespace, func(other *v1alpha1.InstanceResize) bool {
 		related := other.Spec.Target.Policy == z.Spec.Target.Policy || slices.ContainsFunc(other.Status.Targets, shared)
 		return related && other.Name != z.Name
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -31,11 +32,12 @@ func (ch *Checker) CheckLimits(ctx context.Context, reader client.Reader, e *v1a
 	if no != nil || err != nil || c.MaxActive == nil && c.MaxPerHour == nil {
 		return no, err
 	}
-	var all v1alpha1.ChaosExperimentList
-	if err := reader.List(ctx, &all); err != nil {
-		return nil, fmt.Errorf("list experiments: %w", err)
+
+	all, err := lifecycle.RecentExperiments(ctx, reader, metav1.NamespaceAll, ch.now())
+	if err != nil {
+		return nil, err
 	}
-	return ch.checkSlots(&c, e, all.Items, 0), nil
+	return ch.checkSlots(&c, e, all, 0), nil
 }
 
 // checkGroupSlots rejects experiments that must start together if MooringConfig has slots for only some of them.
@@ -47,11 +49,12 @@ func (ch *Checker) checkGroupSlots(ctx context.Context, together []*v1alpha1.Cha
 	if err != nil || c.MaxActive == nil && c.MaxPerHour == nil {
 		return nil, err
 	}
-	var all v1alpha1.ChaosExperimentList
-	if err := ch.kube.List(ctx, &all); err != nil {
-		return nil, fmt.Errorf("list experiments: %w", err)
+
+	all, err := lifecycle.RecentExperiments(ctx, ch.kube, metav1.NamespaceAll, ch.now())
+	if err != nil {
+		return nil, err
 	}
-	return ch.checkSlots(&c, together[0], all.Items, len(together)-1), nil
+	return ch.checkSlots(&c, together[0], all, len(together)-1), nil
 }
 
 // CheckGroupSize rejects a group of simultaneous experiments that is larger than maxActive or

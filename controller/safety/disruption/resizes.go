@@ -125,16 +125,13 @@ func configBlocker(ctx context.Context, reader client.Reader, z *v1alpha1.Instan
 	case c.Resize.MaxActive == nil || lifecycle.ResizeInProgress(z) || lifecycle.UnattendedGrowth(z):
 		return "", nil
 	}
-	var all v1alpha1.InstanceResizeList
-	if err := reader.List(ctx, &all); err != nil {
-		return "", fmt.Errorf("list resizes: %w", err)
+
+	running, err := resizesInProgress(ctx, reader, metav1.NamespaceAll, func(*v1alpha1.InstanceResize) bool { return true })
+	if err != nil {
+		return "", err
 	}
-	active := 0
-	for i := range all.Items {
-		if lifecycle.ResizeInProgress(&all.Items[i]) {
-			active++
-		}
-	}
+
+	active := len(running)
 	if active < int(*c.Resize.MaxActive) {
 		return "", nil
 	}
@@ -228,13 +225,13 @@ func (ch *Checker) runsOnNode(ctx context.Context, reader client.Reader, z *v1al
 }
 
 // checkNotResizing rejects a claim on a database cluster that is being resized.
-func (ch *Checker) checkNotResizing(ctx context.Context, claim *Claim) (*kube.Rejection, error) {
+func (ch *Checker) checkNotResizing(ctx context.Context, reader client.Reader, claim *Claim) (*kube.Rejection, error) {
 	for _, p := range append(claim.Colocated, claim) {
 		var clusters []string
 		for _, m := range p.Selected {
 			clusters = append(clusters, m.Cluster)
 		}
-		name, cluster, err := ch.active.runningResize(ctx, ch.kube.Live, p.Policy.Namespace, p.Policy.Name, clusters, nil)
+		name, cluster, err := ch.active.runningResize(ctx, reader, p.Policy.Namespace, p.Policy.Name, clusters, nil)
 		if err != nil {
 			return nil, err
 		}

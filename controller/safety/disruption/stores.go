@@ -2,7 +2,6 @@ package disruption
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -25,7 +24,7 @@ import (
 const (
 	// catchUpTime is how long a server may be catching up after a fault, and rebuildTime after it has replaced another.
 	catchUpTime, rebuildTime = 10 * time.Minute, 24 * time.Hour
-	// storesMaxAge lets the checks of one admission share an answer, so that none waits for it under the lock.
+	// storesMaxAge lets the checks of one admission share an answer.
 	storesMaxAge = 5 * time.Second
 )
 
@@ -124,14 +123,16 @@ func (ch *Checker) checkCoordinators(ctx context.Context, p *Claim, others []v1a
 }
 
 // disruptedWithin returns the names of a claim's pods on which an experiment has ended lately, or on whose node.
+// d is at most two hours.
 func (tr *tracker) disruptedWithin(ctx context.Context, reader client.Reader, p *Claim, d time.Duration) (map[string]bool, error) {
-	var list v1alpha1.ChaosExperimentList
-	if err := reader.List(ctx, &list, client.InNamespace(p.Policy.Namespace)); err != nil {
-		return nil, fmt.Errorf("list experiments: %w", err)
+	recent, err := lifecycle.RecentExperiments(ctx, reader, p.Policy.Namespace, tr.now())
+	if err != nil {
+		return nil, err
 	}
+
 	names := map[string]bool{}
-	for i := range list.Items {
-		e := &list.Items[i]
+	for i := range recent {
+		e := &recent[i]
 		ended := slices.DeleteFunc(slices.Clone(e.Status.Targets), func(t v1alpha1.ChaosTargetStatus) bool {
 			return t.StartedAt == nil || t.EndedAt == nil || tr.now().Sub(t.EndedAt.Time) >= d
 		})

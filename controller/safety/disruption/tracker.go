@@ -3,7 +3,6 @@ package disruption
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -99,37 +98,39 @@ func (tr *tracker) startedRecently() map[types.UID]bool {
 // liveExperiments lists the other experiments in e's namespace that may be active or have just killed a
 // server. It also lists the node faults of other namespaces.
 func (tr *tracker) liveExperiments(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment) ([]v1alpha1.ChaosExperiment, error) {
-	var list v1alpha1.ChaosExperimentList
-	if err := reader.List(ctx, &list, client.InNamespace(e.Namespace)); err != nil {
-		return nil, fmt.Errorf("list experiments: %w", err)
-	}
-	elsewhere, err := tr.nodeExperiments(ctx, e.Namespace)
+	recent, err := lifecycle.RecentExperiments(ctx, reader, e.Namespace, tr.now())
 	if err != nil {
 		return nil, err
 	}
-	list.Items = append(list.Items, elsewhere...)
-	return slices.DeleteFunc(list.Items, func(o v1alpha1.ChaosExperiment) bool {
+
+	elsewhere, err := tr.nodeExperiments(ctx, reader, e.Namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	return slices.DeleteFunc(append(recent, elsewhere...), func(o v1alpha1.ChaosExperiment) bool {
 		killed := func(t v1alpha1.ChaosTargetStatus) bool { return tr.justKilled(t.Reason, kube.TimeOf(t.EndedAt)) }
 		return o.UID == e.UID || !lifecycle.Admitted(&o) || lifecycle.Finished(o.Status.Phase) && !slices.ContainsFunc(o.Status.Targets, killed)
 	}), nil
 }
 
 // nodeExperiments lists the node faults of all other namespaces.
-func (tr *tracker) nodeExperiments(ctx context.Context, namespace string) ([]v1alpha1.ChaosExperiment, error) {
-	var list v1alpha1.ChaosExperimentList
-	if err := tr.kube.List(ctx, &list); err != nil {
-		return nil, fmt.Errorf("list experiments of all namespaces: %w", err)
+func (tr *tracker) nodeExperiments(ctx context.Context, reader client.Reader, namespace string) ([]v1alpha1.ChaosExperiment, error) {
+	all, err := lifecycle.RecentExperiments(ctx, reader, metav1.NamespaceAll, tr.now())
+	if err != nil {
+		return nil, err
 	}
+
 	tr.mu.Lock()
 	n, at := tr.nodeFault, tr.nodeFaultAt
 	tr.mu.Unlock()
 	if n != nil && tr.now().Sub(at) < cacheLag {
 		// The cache may not have this experiment or its admission yet.
-		if !slices.ContainsFunc(list.Items, func(e v1alpha1.ChaosExperiment) bool { return e.UID == n.UID && lifecycle.Admitted(&e) }) {
-			list.Items = append(list.Items, *n)
+		if !slices.ContainsFunc(all, func(e v1alpha1.ChaosExperiment) bool { return e.UID == n.UID && lifecycle.Admitted(&e) }) {
+			all = append(all, *n)
 		}
 	}
-	return slices.DeleteFunc(list.Items, func(e v1alpha1.ChaosExperiment) bool {
+	return slices.DeleteFunc(all, func(e v1alpha1.ChaosExperiment) bool {
 		return e.Namespace == namespace || !lifecycle.NodeFault(&e.Spec.Fault) || !tr.stillActive(&e, lifecycle.PowerOnTimeout)
 	}), nil
 }
@@ -205,31 +206,18 @@ func (tr *tracker) faulted(p *Claim, others []v1alpha1.ChaosExperiment) map[type
 	return hit
 }
 
-// resizesInProgress returns the wanted resizes of a namespace that are in progress, as reader shows them. A namespace can
-// have thousands of finished ones, so the cache says which to read. It may have an outdated status, but it has every
-// resize that could have started, and one that has finished stays so.
-func (tr *tracker) resizesInProgress(
+// resizesInProgress returns the wanted resizes of a namespace that are in progress, sorted by name.
+func resizesInProgress(
 	ctx context.Context, reader client.Reader, namespace string, wanted func(*v1alpha1.InstanceResize) bool,
 ) (running []*v1alpha1.InstanceResize, _ error) {
-	var cached v1alpha1.InstanceResizeList
-	err := tr.kube.List(ctx, &cached, client.InNamespace(namespace), kube.NoCopy)
+	unfinished, err := lifecycle.UnfinishedResizes(ctx, reader, namespace)
 	if err != nil {
-		return nil, fmt.Errorf("list resizes: %w", err)
+		return nil, err
 	}
 
-	for i := range cached.Items {
-		candidate := &cached.Items[i]
-		if lifecycle.ResizeFinished(candidate.Status.Phase) || !wanted(candidate) {
-			continue
-		}
-
-		z := &v1alpha1.InstanceResize{}
-		err := reader.Get(ctx, client.ObjectKeyFromObject(candidate), z)
-		if client.IgnoreNotFound(err) != nil {
-			return nil, fmt.Errorf("read resize %q: %w", candidate.Name, err)
-		}
-
-		if lifecycle.ResizeInProgress(z) {
+	for i := range unfinished {
+		z := &unfinished[i]
+		if lifecycle.ResizeInProgress(z) && wanted(z) {
 			running = append(running, z)
 		}
 	}
@@ -243,7 +231,7 @@ func (tr *tracker) resizesInProgress(
 func (tr *tracker) runningResize(
 	ctx context.Context, reader client.Reader, namespace, policy string, clusters []string, next *v1alpha1.InstanceResize,
 ) (name, cluster string, err error) {
-	running, err := tr.resizesInProgress(ctx, reader, namespace, func(z *v1alpha1.InstanceResize) bool { return z.Spec.Target.Policy == policy })
+	running, err := resizesInProgress(ctx, reader, namespace, func(z *v1alpha1.InstanceResize) bool { return z.Spec.Target.Policy == policy })
 	if err != nil {
 		return "", "", err
 	}

@@ -67,17 +67,19 @@ func NewReconciler(
 // Reconcile enforces the kill switch and reports its state. It stops faults directly on the agents, without waiting
 // for their experiments to be reconciled.
 func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (time.Duration, error) {
+	ctx = kube.Urgent(ctx)
+
 	var c v1alpha1.MooringConfig
 	if ok, err := r.kube.Fetch(ctx, "config", name, &c); !ok {
 		return 0, err
 	}
 	// List the objects before confirming that the kill switch is on. Otherwise an object created after
 	// the switch was turned off could be aborted.
-	var experiments v1alpha1.ChaosExperimentList
-	var workflows v1alpha1.ChaosWorkflowList
+	var experiments []v1alpha1.ChaosExperiment
+	var workflows []v1alpha1.ChaosWorkflow
 	var unlisted error
 	if c.Spec.Chaos.Halt {
-		unlisted = errors.Join(r.kube.List(ctx, &experiments), r.kube.List(ctx, &workflows))
+		experiments, workflows, unlisted = r.unfinished(ctx)
 		soon, cancel := context.WithTimeout(ctx, confirmTimeout)
 		now, err := kube.ChaosConfig(soon, r.kube.Live)
 		cancel()
@@ -111,7 +113,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 			<-first.Done()
 			within, cancel := context.WithTimeout(ctx, abortTimeout)
 			defer cancel()
-			waits = append(AbortExperiments(within, r.kube, experiments.Items), AbortWorkflows(within, r.kube, workflows.Items)...)
+			waits = append(AbortExperiments(within, r.kube, experiments), AbortWorkflows(within, r.kube, workflows)...)
 		},
 	}
 	kube.Parallelize(len(both), func(i int) { both[i]() })
@@ -139,6 +141,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		return time.Second, nil
 	}
 	return again, nil
+}
+
+// unfinished returns what it could list.
+func (r *Reconciler) unfinished(ctx context.Context) ([]v1alpha1.ChaosExperiment, []v1alpha1.ChaosWorkflow, error) {
+	experiments, experimentsErr := lifecycle.UnfinishedExperiments(ctx, r.kube, metav1.NamespaceAll)
+	workflows, workflowsErr := lifecycle.UnfinishedWorkflows(ctx, r.kube, metav1.NamespaceAll)
+	return experiments, workflows, errors.Join(experimentsErr, workflowsErr)
 }
 
 func (r *Reconciler) updateStatus(ctx context.Context, c, after *v1alpha1.MooringConfig) error {

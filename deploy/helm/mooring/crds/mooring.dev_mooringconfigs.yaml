@@ -157,6 +157,23 @@ spec:
                       rollbacks in progress still complete.
                     type: boolean
                 type: object
+              retention:
+                description: retention says when finished experiments, workflows and
+                  resizes are deleted.
+                properties:
+                  days:
+                    description: days is how long a finished experiment, workflow
+                      or resize with a generated name is kept. Defaults to 400.
+                    format: int32
+                    maximum: 36500
+                    minimum: 90
+                    type: integer
+                  deleteUnarchived:
+                    description: |-
+                      deleteUnarchived also deletes the experiments and workflows whose reports are not in the archive. Those
+                      reports are then lost.
+                    type: boolean
+                type: object
             type: object
           status:
             description: status is the observed state of the kill switch.
