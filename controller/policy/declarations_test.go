@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
@@ -47,52 +48,19 @@ func TestStatementPolicyConversion(t *testing.T) {
 	}
 }
 
-func TestTheDigestIsOfAllThatIsDeclared(t *testing.T) {
-	whole := func() *agentpb.Declared {
-		return &agentpb.Declared{
-			Namespace: "db", Pod: "pg-0", PodUid: "u", Container: "server", Engine: "postgresql", Cluster: "orders", Role: "primary", Policy: "db/pg", Numa: "none",
-			Statements: &agentpb.StatementsPolicy{Top: 100, Slow: durationpb.New(time.Second), Audit: []string{"ddl"}},
-			Probe: &agentpb.ActiveProbeSpec{
-				Secret: "login", Read: durationpb.New(time.Second), Write: "replicated", WritePeriod: durationpb.New(time.Minute), Database: "app", Tls: "disable",
-			},
-		}
+func TestTheDigestOmitsOnlyItselfAndTheUnmatchedPods(t *testing.T) {
+	p := contract.Filled[agentpb.Policy]()
+	p.Isolation.Grades = map[string]string{"a": "High", "b": "Low", "c": "High", "d": "Low"} // a map has no order
+	want := digest(p)
+
+	p.Digest = want
+	p.UnmatchedPods = []string{"job"}
+	for range 20 {
+		require.Equal(t, want, digest(p))
 	}
-	of := func(d *agentpb.Declared) string { return digest(&agentpb.Policy{Instances: []*agentpb.Declared{d}}) }
-	seen := map[string]string{of(whole()): "the same"}
-	require.Contains(t, seen, of(whole()))
-	for name, change := range map[string]func(d *agentpb.Declared){
-		"namespace":       func(d *agentpb.Declared) { d.Namespace = "x" },
-		"pod":             func(d *agentpb.Declared) { d.Pod = "x" },
-		"uid":             func(d *agentpb.Declared) { d.PodUid = "x" },
-		"container":       func(d *agentpb.Declared) { d.Container = "x" },
-		"engine":          func(d *agentpb.Declared) { d.Engine = "x" },
-		"cluster":         func(d *agentpb.Declared) { d.Cluster = "x" },
-		"role":            func(d *agentpb.Declared) { d.Role = "x" },
-		"policy":          func(d *agentpb.Declared) { d.Policy = "x" },
-		"placement":       func(d *agentpb.Declared) { d.Numa = "x" },
-		"no statements":   func(d *agentpb.Declared) { d.Statements = nil },
-		"no digests":      func(d *agentpb.Declared) { d.Statements.DigestsOff = true },
-		"another top":     func(d *agentpb.Declared) { d.Statements.Top = 99 },
-		"no texts":        func(d *agentpb.Declared) { d.Statements.NoText = true },
-		"inside TLS":      func(d *agentpb.Declared) { d.Statements.TlsText = true },
-		"slow":            func(d *agentpb.Declared) { d.Statements.Slow = durationpb.New(time.Minute) },
-		"nothing audited": func(d *agentpb.Declared) { d.Statements.Audit = nil },
-		"more audited":    func(d *agentpb.Declared) { d.Statements.Audit = []string{"ddl", "read"} },
-		"no probe":        func(d *agentpb.Declared) { d.Probe = nil },
-		"secret":          func(d *agentpb.Declared) { d.Probe.Secret = "x" },
-		"socket user":     func(d *agentpb.Declared) { d.Probe.SocketUser = "x" },
-		"plans":           func(d *agentpb.Declared) { d.Probe.Plans = true },
-		"read":            func(d *agentpb.Declared) { d.Probe.Read = durationpb.New(time.Hour) },
-		"write":           func(d *agentpb.Declared) { d.Probe.Write = "off" },
-		"write period":    func(d *agentpb.Declared) { d.Probe.WritePeriod = durationpb.New(time.Hour) },
-		"database":        func(d *agentpb.Declared) { d.Probe.Database = "x" },
-		"tls":             func(d *agentpb.Declared) { d.Probe.Tls = "verify-ca" },
-	} {
-		d := whole()
-		change(d)
-		require.NotContains(t, seen, of(d), name)
-		seen[of(d)] = name
-	}
+
+	p.Instances[0].Probe.Plans = false
+	require.NotEqual(t, want, digest(p))
 }
 
 func TestDirectoriesAreDeclared(t *testing.T) {

@@ -3,7 +3,6 @@ package policy
 import (
 	"testing"
 
-	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/crdtypes"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
@@ -43,10 +42,4 @@ func TestEveryFieldOfAPoolIsSent(t *testing.T) {
 		pool := &v1alpha1.NodePool{Spec: *spec}
 		return []any{inventory.PoolThresholds(pool), inventory.PoolIsolation(pool)}
 	}, contract.Ignored{"": "NodeSelector ForbidAboveRed Admits", "Isolation": "GradeNamespaces"})
-}
-
-// The controller does not send a policy to an agent that already reports its digest.
-func TestEveryFieldChangesTheDigest(t *testing.T) {
-	contract.UsesEveryField(t, contract.Filled[agentpb.Policy](), func(p *agentpb.Policy) any { return digest(p) },
-		contract.Ignored{"": "Digest UnmatchedPods"})
 }

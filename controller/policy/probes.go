@@ -79,9 +79,6 @@ func loggedIn(a *agentpb.Active) bool {
 // stageProbes reverts the probe settings in p that the rollout has not reached yet, and returns how many
 // are pending. inForce is the policy that the agent has applied, or nil if unknown.
 func (ro *rollout) stageProbes(ctx context.Context, node string, p *agentpb.Policy, s *agentpb.StatusReply, inForce *agentpb.Policy) (held int, err error) {
-	if inForce == nil && p.GetDigest() == strings.TrimSuffix(s.GetPolicyDigest(), agentpb.Partial) {
-		inForce = p
-	}
 	known, told := map[string]*agentpb.Instance{}, map[string]*agentpb.Declared{}
 	for _, in := range s.GetInstances() {
 		known[in.GetPodUid()] = in

@@ -89,7 +89,10 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 	if err != nil {
 		return 0, err
 	}
-	applied, _ := sy.lookUpSent(name, s.Reply.GetPolicyDigest())
+	applied, _, err := sy.Applied(ctx, name, s.Reply.GetPolicyDigest())
+	if err != nil {
+		return 0, err
+	}
 	held, err := sy.rollout.stage(ctx, name, want, s.Reply, applied)
 	if err != nil {
 		return 0, err
@@ -232,8 +235,11 @@ func (sy *Syncer) Applied(ctx context.Context, node, digest string) (p *agentpb.
 	if err != nil {
 		return nil, "", err
 	}
-	if all.GetDigest() == strings.TrimSuffix(digest, agentpb.Partial) {
-		sy.recordSent(node, all, outcome{has: digest, sent: all.GetDigest()})
+
+	has := strings.TrimSuffix(digest, agentpb.Partial)
+	if has == all.GetDigest() || has == releasedDigest(all) {
+		all.Digest = has
+		sy.recordSent(node, all, outcome{has: digest, sent: has})
 		p = all
 	}
 	return p, refused, nil
