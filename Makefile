@@ -108,7 +108,7 @@ run: build ## run the agent on this machine and show the statement latency of it
 
 ##@ Test
 
-test: prepare ## unit tests, alert rules, kernel tests on the host, and one virtual machine per cgroup version
+test: prepare ## unit tests, alert rules, and kernel tests on the host
 	@$(MAKE) --no-print-directory -j$(TEST_JOBS) timed-unit timed-monitoring-test timed-test-quick; $(PRINT_PHASES)
 
 # The kernel tests mostly wait for servers and deadlines, and the unit tests use that time.
@@ -140,7 +140,7 @@ test-quick: vm
 test-core: vm ## the verifier and each class of change in the virtual machine (KERNEL=5.10, 6.1 or 6.12)
 	$(KERNEL_TESTS) core
 
-test-kernel: vm ## the kernel tests that "make test" omits, except the slowest
+test-kernel: vm ## the kernel tests that "make test" and "make test-core" omit, except the slowest
 	$(KERNEL_TESTS) rest
 
 test-vm-slow: vm cli ## the slowest kernel tests: stress, reboots and other CPU topologies

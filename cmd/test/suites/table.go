@@ -37,9 +37,10 @@ func hostSuites() []suite {
 		code("agent/database/activeprobe", "agent/diagnosis", "agent/api/state", "agent/database/tikv", "controller/answers/diagnosis"))
 	parsers := tests("agent/sql/sqltext", "agent/sql/sqlmatch", "agent/sql/sqlshape", "agent/statements/session", "agent/statements/record",
 		"agent/database/activeprobe", "agent/system/cgroup", "agent/node/discovery", "agent/system/proc", "agent/node/journal", "bpf/probe", "cmd/mooringctl/importer")
+	raceable := tests("agent", "controller")
 
 	return []suite{
-		{"test", release, "make test", 15, asRoot, everything},
+		{"test", release, "make test", 8, asRoot, everything},
 		{"verify", release, "make verify", 3, asRoot, everything},
 		{"report", release, "make report-test", 1, asRoot, pages},
 		{"scheduler", release, "make scheduler-test", 1, asRoot, extender},
@@ -55,6 +56,7 @@ func hostSuites() []suite {
 		{"plans", release, "make plans-test", 4, withConda, plans.and(driverTests, scenarioFiles("plans_test.go"))},
 		{"scenarios", release, "make scenarios", 30, withConda, product.and(testBed, tests("cmd/test/scenarios"))},
 		{"distributed", release, "make distributed-test", 28, withConda, distributed},
+		{"race", release, "make test-race", 40, []need{compiler}, raceable},
 		{"fuzz", release, "make fuzz", 10, asRoot, parsers},
 	}
 }
@@ -69,6 +71,7 @@ func vmSuites() []suite {
 	return []suite{
 		{"demo", release, "make demo", 4, asRoot, demo.and(code("agent/diagnosis", "cmd/mooringctl/node", "cmd/mooringctl/screen"))},
 		{"kernel", release, "make test-kernel", 35, asRoot, kernelTests},
+		{"core-6.1", release, "make test-core KERNEL=6.1", 7, asRoot, coreTests},
 		{"core-5.10", release, "make test-core KERNEL=5.10", 8, asRoot, coreTests},
 		{"core-6.12", release, "make test-core KERNEL=6.12", 7, asRoot, coreTests},
 		{"demo-arm64", release, "make demo ARCH=arm64 KERNEL=6.12", 15, asRoot, demo},

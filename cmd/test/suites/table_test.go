@@ -65,7 +65,7 @@ func TestEveryTestTargetHasARow(t *testing.T) {
 	}
 }
 
-func TestReleaseCheckTakesAtMostFiveHours(t *testing.T) {
+func TestReleaseCheckTakesFitsIntoAWorkingDay(t *testing.T) {
 	check, err := selection{}.apply(top, table())
 	require.NoError(t, err)
 
@@ -74,7 +74,7 @@ func TestReleaseCheckTakesAtMostFiveHours(t *testing.T) {
 		total += s.duration()
 	}
 
-	require.LessOrEqual(t, total, 300*time.Minute, "make a suite shorter, or make it a variant")
+	require.LessOrEqual(t, total, 340*time.Minute, "make a suite shorter, or make it a variant")
 }
 
 func TestVariantsHaveFewPaths(t *testing.T) {
@@ -110,12 +110,12 @@ func TestWhatAChangeTouches(t *testing.T) {
 		"Makefile":                                  nil,
 		"exporter/snapshot_test.go":                 nil,
 		"docs/getting-started.md":                   {"e2e"},
-		"agent/database/errorlog/tail.go":           {"scenarios"},
-		"agent/advisor/rules/table.go":              {"inspection", "scenarios"},
-		"agent/advisor/indexadvice/index.go":        {"plans", "scenarios"},
-		"controller/resources/resize/doc.go":        {"scenarios", "e2e", "e2e-growth"},
-		"controller/resources/nodepool/extender.go": {"scheduler", "scenarios"},
-		"agent/system/cri/doc.go":                   {"runtime", "scenarios", "e2e", "e2e-middle", "e2e-legacy", "e2e-docker", "e2e-runtime"},
+		"agent/database/errorlog/tail.go":           {"scenarios", "race"},
+		"agent/advisor/rules/table.go":              {"inspection", "scenarios", "race"},
+		"agent/advisor/indexadvice/index.go":        {"plans", "scenarios", "race"},
+		"controller/resources/resize/doc.go":        {"scenarios", "race", "e2e", "e2e-growth"},
+		"controller/resources/nodepool/extender.go": {"scheduler", "scenarios", "race"},
+		"agent/system/cri/doc.go":                   {"runtime", "scenarios", "race", "e2e", "e2e-middle", "e2e-legacy", "e2e-docker", "e2e-runtime"},
 	} {
 		require.Equal(t, append([]string{"test", "verify"}, want...), touched(file), file)
 	}

@@ -6,13 +6,11 @@ import "slices"
 // has changed, so it lists the code that differs there, and no shared rig.
 
 func hostVariants() []suite {
-	concurrent := code("agent/daemon/agent.go", "agent/node/snapshot", "controller/cluster/fleet", "controller/daemon/wiring")
 	tidb := code("bpf/probe/headers/mysql", "bpf/probe/headers/held", "cmd/test/dbservers/tidb")
 	servers := code("bpf/probe/headers/tls", "bpf/probe/tls_library.go").and(tests("bpf/probe/servers_kernel_test.go"))
 	olderAPI := code("cmd/mooringctl/install", "controller/admission/celrules", "deploy/helm/mooring/templates")
 
 	return []suite{
-		{"race", variant, "make test-race", 40, []need{compiler}, concurrent},
 		{"tidb", variant, "make tidb-test", 15, withConda, tidb},
 		{"plans-tidb", variant, "make plans-test RUN=OnTiDB", 5, withConda, code("agent/advisor/planner/*tidb*")},
 		{"servers", variant, "make servers-test", 20, asRoot, servers},

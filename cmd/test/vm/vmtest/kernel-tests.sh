@@ -2,8 +2,8 @@
 # Runs the tests that need a real kernel. See CONTRIBUTING.md.
 #
 #   kernel-tests.sh core     one boot per cgroup version, with every class of change
-#   kernel-tests.sh quick    core, and the tests that run on the host
-#   kernel-tests.sh rest     the tests that quick omits, except the slowest, in the VM
+#   kernel-tests.sh quick    the tests that run on the host
+#   kernel-tests.sh rest     the tests that core and quick omit, except the slowest, in the VM
 #   kernel-tests.sh slow     the slowest tests in the VM
 #   kernel-tests.sh vm       every test and every probe mode in the VM; on arm64, a selection
 #   kernel-tests.sh v1       the tests for cgroup v1 in the VM
@@ -95,7 +95,6 @@ host_has_tracepoint() { grep -q sock_recv_length /sys/kernel/btf/vmlinux; }
 
 quick() {
 	local package
-	core
 	if ! host_is_usable; then
 		echo 'This host lacks BTF, cgroup v2 or namespaces. "make test-kernel" runs its share of the tests in the virtual machine.'
 		return
@@ -110,7 +109,7 @@ quick() {
 	fi
 }
 
-# exclude_quick leaves out what quick runs on this host.
+# exclude_quick leaves out what core and quick run on this host.
 exclude_quick() {
 	host_is_usable || return 0
 	export MOORING_TEST_MODES=fentry
