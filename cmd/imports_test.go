@@ -14,7 +14,7 @@ import (
 // groups lists the groups of the agent and the controller from top to bottom.
 var groups = map[string][]string{
 	"agent": {
-		"daemon", "resources", "faults", "advisor", "storage", "statements", "diagnosis", "node", "database", "system", "sql", "api",
+		"daemon", "rpc", "resources", "faults", "advisor", "storage", "statements", "diagnosis", "node", "database", "system", "sql", "api",
 	},
 	"controller": {
 		"daemon", "answers", "admission", "drills", "resources", "policy", "safety", "cluster", "report", "api",

@@ -39,6 +39,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/resources/recording"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
 	"github.com/mooring-dev/mooring/agent/resources/writer"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/agent/statements/monitor"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/agent/storage/history"
@@ -103,9 +104,9 @@ type Agent struct {
 
 	postgresFiles *pgfiles.Monitor
 
-	fence *fence
+	fence *rpc.Fence
 	// certificates is nil unless controllers are served.
-	certificates atomic.Pointer[certificates]
+	certificates atomic.Pointer[rpc.Certificates]
 	// capabilities is the result of probeNode.
 	capabilities []state.Capability
 	// damage describes a corrupted journal, and recoverErr what New could not roll back.
@@ -162,7 +163,7 @@ func newWith(cfg Config, log *slog.Logger, env environment) (*Agent, error) {
 		probe:     monitor.NewProbe(),
 		load:      injector.NewLoads(h),
 		profiles:  admission.OpenProfiles(cfg.StateDir, log),
-		fence:     openFence(h.Disk(), kernel.BootTime),
+		fence:     rpc.OpenFence(h.Disk(), kernel.BootTime),
 	}
 	systemd := systemd.New()
 	a.handlers = injector.NewHandlers(h, env.files, a.load, systemd, a.probe, log)
@@ -434,9 +435,6 @@ func (a *Agent) Snapshot() *state.Snapshot { return a.snapshots.Latest() }
 // CompleteSnapshot is like Snapshot, but can wait for a tick, so that no instance has deferred details.
 func (a *Agent) CompleteSnapshot() *state.Snapshot { return a.snapshots.Complete() }
 
-// Look takes a fresh snapshot and waits up to one second for it, so that the next status shows a change.
-func (a *Agent) Look(ctx context.Context) { a.snapshots.Refresh(ctx) }
-
 // Protocol returns the version of the agent's gRPC protocol.
 func (a *Agent) Protocol() int { return agentpb.Version }
 
@@ -474,3 +472,9 @@ func Group(ctx context.Context, services ...Service) error {
 	}
 	return first
 }
+
+// Stale returns an error if the latest snapshot is too old to describe the present.
+func (a *Agent) Stale() error { return a.snapshots.Stale() }
+
+// Stuck returns an error if the tick makes no progress. A slow tick is not stuck.
+func (a *Agent) Stuck() error { return a.snapshots.Stuck() }

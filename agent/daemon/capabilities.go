@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/kubelet"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/agent/statements/monitor"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/agent/system/devmapper"
@@ -133,4 +134,25 @@ func (a *Agent) nodeCapabilities() []state.Capability {
 		}
 	}
 	return append(all, placement.Balancing(a.host))
+}
+
+// probeRecordCoverage tells a controller that this agent's replies have such gaps.
+func probeRecordCoverage() (string, error) {
+	return "a search names the classes and views that were not recorded", nil
+}
+
+// probeRecordStore reports whether records can be searched.
+func (a *Agent) probeRecordStore() (string, error) {
+	if a.archive.Records() == nil {
+		return "", rpc.ErrRecordsOff
+	}
+	return fmt.Sprintf("keeps up to %d MiB of records", a.cfg.RecordsMiB), nil
+}
+
+// probeAudit reports where audit records are stored.
+func (a *Agent) probeAudit() (string, error) {
+	if a.cfg.Records == "" {
+		return "", errors.New("statement records are not stored: start the agent with --records, or view them live with mooringctl records on the node")
+	}
+	return "statement records are written to " + a.cfg.Records, nil
 }

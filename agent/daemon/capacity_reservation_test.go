@@ -21,6 +21,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/admission"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
@@ -39,7 +40,7 @@ func TestCapacityIsReservedForRollback(t *testing.T) {
 	server := NewServer(a, a.log)
 	reserve := func(memory int64, period time.Duration) error {
 		d := &agentpb.Reserve{Size: &agentpb.Size{MemoryBytes: &memory}, Period: durationpb.New(period)}
-		_, err := server.apply(t.Context(), &agentpb.ApplyRequest{Instance: "orders", Desired: &agentpb.ApplyRequest_Reserve{Reserve: d}})
+		_, err := server.Execute(t.Context(), &agentpb.ApplyRequest{Instance: "orders", Desired: &agentpb.ApplyRequest_Reserve{Reserve: d}})
 		a.tick(t.Context())
 		return err
 	}
@@ -58,7 +59,7 @@ func TestCapacityIsReservedForRollback(t *testing.T) {
 	require.Equal(t, state.PoolMemory, machine.Resource)
 	require.EqualValues(t, 5<<30, machine.Committed)
 	require.EqualValues(t, 3<<30, machine.Reserved)
-	require.EqualValues(t, 3<<30, snapshotToPB(a.Snapshot()).GetPool().GetPlaces()[1].GetReserved())
+	require.EqualValues(t, 3<<30, rpc.SnapshotToPB(a.Snapshot()).GetPool().GetPlaces()[1].GetReserved())
 
 	now += time.Minute + time.Second
 	require.NoError(t, grow(), "nobody has asked for it again")
@@ -81,7 +82,7 @@ func TestConcurrentGrowthReservesCapacityOnce(t *testing.T) {
 	a.tick(t.Context())
 	claim := func(id string, aboveRed bool) error {
 		d := &agentpb.Reserve{Size: &agentpb.Size{CpuMillicores: new(int64(500)), MemoryBytes: new(int64(4) << 30)}, Period: durationpb.New(time.Minute), Grows: true}
-		_, err := NewServer(a, a.log).apply(t.Context(), &agentpb.ApplyRequest{Instance: id, AboveRed: aboveRed, Desired: &agentpb.ApplyRequest_Reserve{Reserve: d}})
+		_, err := NewServer(a, a.log).Execute(t.Context(), &agentpb.ApplyRequest{Instance: id, AboveRed: aboveRed, Desired: &agentpb.ApplyRequest_Reserve{Reserve: d}})
 		return err
 	}
 	errs := make([]error, len(ids))

@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
@@ -43,7 +44,7 @@ func TestARaiseAboveRedIsRefusedWithWhatFits(t *testing.T) {
 	require.Equal(t, state.PoolPlace{
 		Node: state.AllNodes, Resource: state.PoolCPU, Committed: 1000, Capacity: 4000, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: state.PoolFree,
 	}, a.Snapshot().Pool.Places[0])
-	pb := snapshotToPB(a.Snapshot()).GetPool()
+	pb := rpc.SnapshotToPB(a.Snapshot()).GetPool()
 	require.Nil(t, pb.GetPlaces()[0].NumaNode)
 	require.EqualValues(t, 1, pb.GetPlaces()[5].GetNumaNode())
 
@@ -85,7 +86,7 @@ func TestGrowthIsLimitedByTheNUMANode(t *testing.T) {
 		require.NoError(t, setSize(2000, 4<<30))
 		err := setSize(2001, 4<<30)
 		require.ErrorIs(t, err, reject.ErrRefused)
-		require.Equal(t, codes.OutOfRange, status.Code(statusOf(err)), "controllers go by it")
+		require.Equal(t, codes.OutOfRange, status.Code(rpc.StatusOf(err)), "controllers go by it")
 		require.ErrorContains(t, err, "a limit of 2.001 CPUs exceeds the 2 CPUs of NUMA node 1, where it is")
 		require.ErrorContains(t, err, "`mooringctl pin --node all`", "the instance is in no pod")
 		require.ErrorContains(t, err, "minimal-nodes")
@@ -170,7 +171,7 @@ func TestNodePoolThresholdsOverrideFlagsAndPersist(t *testing.T) {
 		require.Equal(t, "standard", p.Class)
 		require.EqualValues(t, 8000, p.Places[0].Capacity, "four CPUs, each promised twice")
 		require.InDelta(t, 0.7, p.Places[0].Red, 0)
-		require.Equal(t, "core", snapshotToPB(a.Snapshot()).GetPool().GetNodePool())
+		require.Equal(t, "core", rpc.SnapshotToPB(a.Snapshot()).GetPool().GetNodePool())
 		a.Close()
 		a = f.agent(t)
 		a.cfg.Pool.Class = "dense"

@@ -5,6 +5,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/resources/recording"
+	"github.com/mooring-dev/mooring/agent/rpc"
 )
 
 // captureTick saves a snapshot, and what else the decisions of its tick have read.
@@ -18,7 +19,7 @@ func (a *Agent) captureTick(snap *state.Snapshot) {
 		t.Resizing[id], t.CPUCapped[id] = a.intervals.Resizing(id), a.intervals.CPUCapped(id)
 	}
 	for uid, pod := range a.autoscale.PodMemory() {
-		t.Exhausted[uid] = timeOf(pod.GetExhausted())
+		t.Exhausted[uid] = rpc.TimeOf(pod.GetExhausted())
 	}
 	if t.First {
 		a.capture = recording.NewCapture[recording.Tick](a.cfg.StateDir)

@@ -21,6 +21,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/journal"
 	"github.com/mooring-dev/mooring/agent/node/statedisk"
 	"github.com/mooring-dev/mooring/agent/resources/admission"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
@@ -36,9 +37,9 @@ func compatJournal(t *testing.T, dir string) []journal.Record {
 
 func TestCompatRestartFiles(t *testing.T) {
 	contract.Fixture(t, "epoch", func(t *testing.T, dir string) {
-		require.NoError(t, openFence(statedisk.New(dir), func() time.Duration { return 0 }).admit(t.Context(), 1<<53+1, changeRequest))
+		require.NoError(t, rpc.OpenFence(statedisk.New(dir), func() time.Duration { return 0 }).Admit(t.Context(), 1<<53+1, rpc.ChangeRequest))
 	}, func(t *testing.T, dir string) {
-		require.Equal(t, uint64(1<<53+1), openFence(statedisk.New(dir), nil).Highest())
+		require.Equal(t, uint64(1<<53+1), rpc.OpenFence(statedisk.New(dir), nil).Highest())
 	})
 
 	contract.Fixture(t, "ticked", func(t *testing.T, dir string) {
@@ -59,7 +60,7 @@ func TestCompatStateOfARealNode(t *testing.T) {
 	} {
 		dir := contract.Copy(t, filepath.Join("testdata", release, "cluster"))
 		require.Empty(t, compatJournal(t, dir))
-		require.Equal(t, epoch, openFence(statedisk.New(dir), nil).Highest())
+		require.Equal(t, epoch, rpc.OpenFence(statedisk.New(dir), nil).Highest())
 
 		profiles := admission.OpenProfiles(dir, slog.New(slog.DiscardHandler))
 		require.Empty(t, profiles.Notes())

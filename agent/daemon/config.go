@@ -204,3 +204,11 @@ func (c Config) Validate() error {
 	}
 	return errors.Join(errs...)
 }
+
+// SessionsConfig has the session settings of instances whose policy has none. See state.SessionsPolicy.
+type SessionsConfig policy.Sessions
+
+func (c SessionsConfig) parse() (state.SessionsPolicy, error) {
+	c.CheckAccess = c.CheckAccess || len(c.ExpectedUsers)+len(c.ExpectedNetworks) > 0
+	return policy.Sessions(c).Parse()
+}

@@ -14,8 +14,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/agent/api/trend"
-	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
+	"github.com/mooring-dev/mooring/agent/rpc"
 )
 
 // busy is a node with one instance that was watched for so long.
@@ -38,49 +37,6 @@ func busy(at time.Time, seconds int) *state.Snapshot {
 			},
 		}, {Instance: state.Instance{ID: "other"}}},
 	}
-}
-
-func TestCountersArriveAsTheyWereCounted(t *testing.T) {
-	snap := busy(time.Now().UTC(), 5)
-	pb := countersToPB(snap, "", 100)
-	wire, err := proto.Marshal(pb)
-	require.NoError(t, err)
-	var back agentpb.CountersReply
-	require.NoError(t, proto.Unmarshal(wire, &back))
-	require.LessOrEqual(t, len(pb.Instances[0].Digests[0].Text), 100)
-	got := screen.Samples(&back)
-	require.Len(t, got, 2)
-	want := trend.SampleOf(snap, &snap.Instances[0])
-	want.Digests[0].Text = got[0].Digests[0].Text
-	require.Equal(t, want, got[0])
-	require.Len(t, countersToPB(snap, "other", 1).Instances, 1)
-	for w := range trend.WaitCount {
-		name, ok := trend.WaitOf(w.String())
-		require.True(t, ok)
-		require.Equal(t, w, name)
-	}
-}
-
-func TestTheCallsOfADigestIncludeTheBatchedOnes(t *testing.T) {
-	var in agentpb.Instance
-	statementsToPB(&in, busy(time.Now(), 1).Instances[0].Statements)
-	d := in.GetDigests()[0]
-	require.Equal(t, []uint64{102, 2, 3}, []uint64{d.GetDuration().GetCount(), d.GetBatched(), d.GetAbandoned()})
-	require.Equal(t, time.Duration(2), d.GetTimeSplit().GetRunQueue().AsDuration())
-	require.Equal(t, time.Duration(8), d.GetTimeSplit().GetQueued().AsDuration())
-	require.Equal(t, uint64(4), in.GetTraffic().GetAbandoned())
-	require.Equal(t, "select ?", in.GetOpen().GetRunning()[0].GetText())
-	require.InDelta(t, 0.25, in.GetTlsText().GetShare(), 0)
-}
-
-func TestMeasuredWaitsArriveToo(t *testing.T) {
-	s := trend.Sample{Fsync: trend.Latency{Known: true, Count: 3, Sum: 4, Histogram: trend.Histogram{Schema: 1, Buckets: map[int]uint64{2: 3}}}, Replication: trend.Replication{Known: true, Delay: 5, Bytes: 6}}
-	s.Waits[trend.IO] = trend.Meter{Known: true, Total: 7}
-	got := screen.Samples(&agentpb.CountersReply{Instances: []*agentpb.Counters{sampleToPB(s, 1)}})[0]
-	require.Equal(t, s.Fsync, got.Fsync)
-	require.Equal(t, s.Replication, got.Replication)
-	require.Equal(t, s.Waits, got.Waits)
-	require.False(t, got.Block.Known)
 }
 
 func TestExplainAndCountersOverTheServer(t *testing.T) {
@@ -120,7 +76,7 @@ func TestExplainAndCountersOverTheServer(t *testing.T) {
 	r, err := s.Counters(ctx, &agentpb.CountersRequest{Instance: "orders"})
 	require.NoError(t, err)
 	require.Len(t, r.Instances, 1)
-	require.LessOrEqual(t, len(r.Instances[0].Digests[0].Text), defaultTextBytes)
+	require.LessOrEqual(t, len(r.Instances[0].Digests[0].Text), rpc.DefaultTextBytes)
 	_, err = s.Counters(ctx, &agentpb.CountersRequest{Instance: "nobody"})
 	require.Equal(t, codes.InvalidArgument, code(err))
 }

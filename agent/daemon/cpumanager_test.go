@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakekubelet"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
@@ -109,7 +110,7 @@ func TestReservedCPUsAreNotAvailable(t *testing.T) {
 	f.kubeletReports(t, a, 1, 2, 3)
 	a.rereadTopology()
 	a.tick(t.Context())
-	nodes := snapshotToPB(a.Snapshot()).GetNodes()
+	nodes := rpc.SnapshotToPB(a.Snapshot()).GetNodes()
 	require.Equal(t, "0-1", nodes[0].GetCpus())
 	require.Equal(t, "0", nodes[0].GetReserved())
 	require.Equal(t, room-1000, nodes[0].GetRoomMillicores())

@@ -1,8 +1,8 @@
-// Package daemon is the agent's top group. It connects the components, runs the tick that publishes one immutable
-// snapshot, and serves gRPC. It may import every other group. Start with New in agent.go.
+// Package daemon is the agent's top group. It connects the components, and runs the tick that publishes one immutable
+// snapshot. It may import every other group. Start with New in agent.go.
 //
-// A request flows from the server to a component, which plans changes and passes them to an executor (package change).
-// No component calls back into this package.
+// A request flows from package rpc to a component, which plans changes and passes them to an executor (package executor).
+// Only the server calls back into this package, through api.go.
 //
 // The agent formats no metrics, and talks to the API server only through package discovery. It logs in to a database only
 // with a login that the user has configured: for active probes, to resize a server's cache, and for the faults
@@ -22,16 +22,6 @@
 // during the fault, its value stays and the fault's result reports that.
 //
 // Where the API server serves pods/resize, the kubelet manages pod limits. Resize then requires ResizeOptions.Raw.
-//
-// # Access
-//
-// The Unix socket belongs to root, who can call every method. access.go lists the methods that controllers can call.
-// Config.Listen accepts only mutual TLS 1.3 with a certificate that a CA in ca.crt has signed for the DNS name
-// Config.ControllerName. The files are reloaded when they change, and connections end after an hour, which limits the
-// use of a withdrawn certificate. Missing or invalid certificates only keep controllers out.
-//
-// Each change from a controller carries its epoch. The agent saves the highest epoch before it applies the change,
-// and rejects lower ones. Requests on the socket carry no epoch.
 //
 // # Concurrency
 //

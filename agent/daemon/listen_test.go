@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/rpc"
 )
 
 func TestOversizedRequestIsRejected(t *testing.T) {
@@ -25,12 +26,12 @@ func TestOversizedRequestIsRejected(t *testing.T) {
 		_, err := c.Apply(t.Context(), &agentpb.ApplyRequest{Epoch: 1, Desired: &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{Digest: strings.Repeat("d", size)}}})
 		return err
 	}
-	err := policy(maxMessage)
+	err := policy(rpc.MaxMessage)
 	require.Equal(t, codes.ResourceExhausted, status.Code(err))
 	require.ErrorContains(t, err, "larger than max")
 	_, err = c.Status(t.Context(), &agentpb.StatusRequest{})
 	require.NoError(t, err, "on the same connection")
-	require.NotEqual(t, codes.ResourceExhausted, status.Code(policy(maxMessage/2)))
+	require.NotEqual(t, codes.ResourceExhausted, status.Code(policy(rpc.MaxMessage/2)))
 }
 
 // A client of gRPC keeps to the number of streams that it is told, so this one speaks HTTP/2 itself.
@@ -45,7 +46,7 @@ func TestStreamsPerClientAreLimited(t *testing.T) {
 	require.NoError(t, frames.WriteSettings())
 	var block bytes.Buffer
 	headers := hpack.NewEncoder(&block)
-	for i := range maxStreams + 1 {
+	for i := range rpc.MaxStreams + 1 {
 		block.Reset()
 		for _, h := range [][2]string{
 			{":method", "POST"}, {":scheme", "https"}, {":path", agentpb.Agent_Watch_FullMethodName}, {":authority", "mooring-agent"},
@@ -60,7 +61,7 @@ func TestStreamsPerClientAreLimited(t *testing.T) {
 		require.NoError(t, err)
 		if refused, ok := f.(*http2.RSTStreamFrame); ok {
 			require.Equal(t, http2.ErrCodeRefusedStream, refused.ErrCode)
-			require.EqualValues(t, 2*maxStreams+1, refused.StreamID)
+			require.EqualValues(t, 2*rpc.MaxStreams+1, refused.StreamID)
 			break
 		}
 	}
@@ -75,7 +76,7 @@ func TestSilentConnectionsKeepNoControllerOut(t *testing.T) {
 	e.up()
 	servedFirst := func() bool {
 		var newest net.Conn
-		for range 2 * maxConnections {
+		for range 2 * rpc.MaxConnections {
 			c, err := new(net.Dialer).DialContext(t.Context(), "tcp", e.address)
 			require.NoError(t, err)
 			defer c.Close()

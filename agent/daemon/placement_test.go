@@ -19,6 +19,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
 
@@ -119,10 +120,10 @@ func TestAMoveForANodePoolWaitsForAQuietHour(t *testing.T) {
 		week(a, 2, 4)
 		require.Contains(t, move().NotNow, "its next quiet hour starts on Saturday at 02:00 UTC")
 		require.Equal(t, 2, move().QuietFrom.UTC().Hour())
-		require.False(t, snapshotToPB(a.Snapshot()).GetPool().GetMoves()[0].GetNow())
+		require.False(t, rpc.SnapshotToPB(a.Snapshot()).GetPool().GetMoves()[0].GetNow())
 		pass(t, a, 3*time.Hour)
 		require.Empty(t, move().NotNow)
-		pb := snapshotToPB(a.Snapshot()).GetPool()
+		pb := rpc.SnapshotToPB(a.Snapshot()).GetPool()
 		require.True(t, pb.GetRebalance())
 		require.True(t, pb.GetMoves()[0].GetNow())
 
@@ -136,7 +137,7 @@ func TestAMoveForANodePoolWaitsForAQuietHour(t *testing.T) {
 		a.tick(t.Context())
 		require.Nil(t, a.Snapshot().Pool.Last)
 
-		reply, err := NewServer(a, a.log).apply(t.Context(), &agentpb.ApplyRequest{
+		reply, err := NewServer(a, a.log).Execute(t.Context(), &agentpb.ApplyRequest{
 			Instance: "orders", Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: new(int32(1)), Rebalance: true}},
 		})
 		require.NoError(t, err)
@@ -181,7 +182,7 @@ func TestAnInstanceLargerThanANodeIsConfinedToSeveral(t *testing.T) {
 	a.tick(t.Context())
 	placed := a.Snapshot().Instances[0]
 	require.Equal(t, &state.Placement{Policy: state.NUMAMinimalNodes, Node: 0, Others: []int{1}}, placed.Placement)
-	pb := instanceToPB(&placed)
+	pb := rpc.InstanceToPB(&placed)
 	require.Nil(t, pb.NumaNode, "an older caller would take it for a single one")
 	require.Equal(t, "0-1", pb.GetNumaNodes())
 	require.InDelta(t, 0.9, pb.GetLocalShare(), 1e-9)

@@ -16,6 +16,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/node/pool"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/placement"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
 
@@ -170,7 +171,7 @@ func TestAnInstanceIsPlacedNearItsDisk(t *testing.T) {
 
 	a.rereadTopology()
 	a.tick(t.Context())
-	pb := snapshotToPB(a.Snapshot())
+	pb := rpc.SnapshotToPB(a.Snapshot())
 	require.Equal(t, "nvme0n1 1", pb.GetInstances()[0].GetDisk()+" "+pb.GetInstances()[0].GetDiskNodes())
 }
 
@@ -181,7 +182,7 @@ func TestANodeSaysWhatHugePagesItHas(t *testing.T) {
 		fakenode.Write(t, filepath.Join(pools, size, "nr_hugepages"), n[0])
 		fakenode.Write(t, filepath.Join(pools, size, "free_hugepages"), n[1])
 	}
-	nodes := snapshotToPB(f.agent(t).Snapshot()).GetNodes()
+	nodes := rpc.SnapshotToPB(f.agent(t).Snapshot()).GetNodes()
 	require.Empty(t, nodes[0].GetHugePages())
 	require.Len(t, nodes[1].GetHugePages(), 2)
 	require.True(t, proto.Equal(&agentpb.HugePages{PageBytes: 2 << 20, TotalBytes: 1000 << 20, FreeBytes: 240 << 20}, nodes[1].GetHugePages()[0]))
@@ -191,7 +192,7 @@ func TestANodeSaysWhatHugePagesItHas(t *testing.T) {
 func TestNodeReportsFreeCapacity(t *testing.T) {
 	f := overfull(t)
 	a := f.agent(t)
-	nodes := snapshotToPB(a.Snapshot()).GetNodes()
+	nodes := rpc.SnapshotToPB(a.Snapshot()).GetNodes()
 	require.EqualValues(t, 2, nodes[0].GetCores())
 	require.Equal(t, []string{"0-1"}, nodes[0].GetCaches())
 	require.Zero(t, nodes[0].GetRoomMillicores(), "more was promised than there is")

@@ -30,7 +30,7 @@ func TestOneTenantsDeclarationDoesNotKeepAnothersFromTheNode(t *testing.T) {
 	f.Pods = pod
 	a := f.agent(t)
 	declare := func(digest, engine string, dry bool) error {
-		_, err := NewServer(a, slog.New(slog.DiscardHandler)).apply(t.Context(), &agentpb.ApplyRequest{DryRun: dry, Desired: &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{
+		_, err := NewServer(a, slog.New(slog.DiscardHandler)).Execute(t.Context(), &agentpb.ApplyRequest{DryRun: dry, Desired: &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{
 			Digest: digest, Instances: []*agentpb.Declared{
 				{Namespace: "a", Pod: "pg-0", PodUid: "u1", Engine: engine, Policy: "a/pg", Numa: "none"},
 				{Namespace: "b", Pod: "my-0", PodUid: "u2", Engine: "mysql", Policy: "b/my", Numa: "none"},

@@ -6,11 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/rpc"
 )
 
 func TestQueryPlanAcceptsOnlyADigestOfTheNamespace(t *testing.T) {
 	const digest = "00c0ffee00c0ffee"
-	s := plansServer{Server: twoTenants(t)}
+	s := rpc.PlansServer{Server: twoTenants(t)}
 	for _, r := range []*agentpb.QueryPlanRequest{
 		{Instance: "payroll/orders-0/pg", Digest: digest},
 		{Namespace: "shop", Pod: "orders-0", Instance: "payroll/orders-0/pg", Digest: digest},

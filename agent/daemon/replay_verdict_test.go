@@ -118,9 +118,9 @@ func statusVerdict(in *state.InstanceStatus) state.Verdict {
 
 // pageVerdict returns the verdict about the present, or about the period of a case.
 func pageVerdict(r *replayedAgent, c *replayCheck, past bool) state.Verdict {
-	x, _ := r.identityOf(func(x trendbook.Identity) bool { return x.Owner.Pod == c.Pod })
+	x, _ := r.archive.Find(func(x trendbook.Identity) bool { return x.Owner.Pod == c.Pod })
 	q := history.Query{Identity: x, From: c.From, To: r.Snapshot().Time, Past: past}
-	page, _, err := r.explainPeriod(r.t.Context(), q, explain.Page.WithAnonymousNeighbors)
+	page, _, err := r.components().ExplainPeriod(r.t.Context(), q, explain.Page.WithAnonymousNeighbors)
 	require.NoError(r.t, err)
 	return page.Result()
 }

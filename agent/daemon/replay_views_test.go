@@ -8,6 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 	"github.com/mooring-dev/mooring/cmd/test/testbed/expect"
 )
@@ -31,18 +32,18 @@ func (r *replayedAgent) view(v expect.View, in *state.InstanceStatus) (lines []s
 }
 
 func (r *replayedAgent) explained(v expect.View, in *state.InstanceStatus, since time.Duration) (explain.Page, error) {
-	x, _ := r.identityOf(func(x trendbook.Identity) bool { return x.ID == in.ID })
+	x, _ := r.archive.Find(func(x trendbook.Identity) bool { return x.ID == in.ID })
 	withNeighbors := explain.Page.WithAnonymousNeighbors
 	if v == expect.Explanation {
 		withNeighbors = explain.Page.WithNeighbors
 	}
 	now := r.Snapshot().Time
-	page, _, err := r.explainPeriod(r.t.Context(), history.Query{Identity: x, From: now.Add(-since), To: now}, withNeighbors)
+	page, _, err := r.components().ExplainPeriod(r.t.Context(), history.Query{Identity: x, From: now.Add(-since), To: now}, withNeighbors)
 	return page, err
 }
 
 func printedFindings(page explain.Page) (all []expect.Finding) {
-	for _, f := range pageToPB(page).GetFindings() {
+	for _, f := range rpc.PageToPB(page).GetFindings() {
 		all = append(all, expect.Finding{
 			Kind: f.GetKind(), Severity: f.GetSeverity(), Title: f.GetTitle(), Evidence: f.GetEvidence(), Next: f.GetNext(),
 		})

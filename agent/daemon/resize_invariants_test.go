@@ -17,6 +17,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakecgroup"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
@@ -233,7 +234,7 @@ func TestRequestsThatAreOutOfDateResizeNothing(t *testing.T) {
 		size := rapid.Int64Range(464, 4096).Draw(rt, "MiB") << 20
 		before, err := os.ReadFile(limit)
 		require.NoError(rt, err)
-		_, err = controllerServer{NewServer(a, a.log)}.Apply(t.Context(), &agentpb.ApplyRequest{
+		_, err = rpc.ControllerServer{NewServer(a, a.log)}.Apply(t.Context(), &agentpb.ApplyRequest{
 			Epoch: uint64(epoch), Instance: "orders", PodUid: pod, Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &size}},
 		})
 		now, rerr := os.ReadFile(limit)

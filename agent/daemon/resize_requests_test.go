@@ -74,7 +74,7 @@ func TestResizesAreAskedForByTheirLimits(t *testing.T) {
 		c := newCarried(t)
 		s := NewServer(c.a, c.a.log)
 		ask := func(d *agentpb.Resize) (*agentpb.ApplyReply, error) {
-			return s.apply(t.Context(), &agentpb.ApplyRequest{Uid: "r1", Instance: "orders", Desired: &agentpb.ApplyRequest_Resize{Resize: d}})
+			return s.Execute(t.Context(), &agentpb.ApplyRequest{Uid: "r1", Instance: "orders", Desired: &agentpb.ApplyRequest_Resize{Resize: d}})
 		}
 		size := &agentpb.Size{CpuMillicores: new(int64(400))}
 		for _, d := range []*agentpb.Resize{{}, {Size: size, Soak: durationpb.New(time.Minute)}, {Size: size, Limits: []*agentpb.GuardLimit{{MaxP99: "1s"}}}} {
@@ -93,11 +93,13 @@ func TestResizesAreAskedForByTheirLimits(t *testing.T) {
 		require.EqualValues(t, 400, c.cpu(), "in one step")
 		for range 5 {
 			c.look()
-			require.Equal(t, "Soaking", c.a.statusToPB(c.a.Snapshot()).GetInstances()[0].GetResizing().GetState())
+			require.Equal(t, "Soaking", c.a.components().StatusToPB(c.a.Snapshot()).GetInstances()[0].GetResizing().GetState())
 		}
 		require.Equal(t, crdtypes.TargetVerified, c.carry().State)
 		require.Equal(t, "30s", string(c.last().Limits[0].For))
-		told := func() *agentpb.Resizing { return c.a.statusToPB(c.a.Snapshot()).GetInstances()[0].GetResizing() }
+		told := func() *agentpb.Resizing {
+			return c.a.components().StatusToPB(c.a.Snapshot()).GetInstances()[0].GetResizing()
+		}
 		require.EqualValues(t, 100, told().GetPercent())
 		time.Sleep(resize.Retention + time.Second)
 		require.Nil(t, told())

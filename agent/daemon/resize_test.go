@@ -14,6 +14,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/resources/resize"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/agent/system/cgroup"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
@@ -128,9 +129,9 @@ func TestResizeWaitsAfterAContainerRestart(t *testing.T) {
 	for _, to := range []cgroup.Size{{CPUMillicores: new(int64(1500))}, {MemoryBytes: new(int64(1 << 30))}} {
 		_, err := a.Resize(t.Context(), "orders", to, resize.Options{})
 		require.ErrorContains(t, err, "was recreated")
-		require.Equal(t, codes.Aborted, status.Code(statusOf(err)))
+		require.Equal(t, codes.Aborted, status.Code(rpc.StatusOf(err)))
 	}
 	_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 1 << 30}, resize.FitOptions{})
 	require.ErrorContains(t, err, "was recreated")
-	require.Equal(t, codes.Aborted, status.Code(statusOf(err)))
+	require.Equal(t, codes.Aborted, status.Code(rpc.StatusOf(err)))
 }

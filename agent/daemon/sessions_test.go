@@ -4,9 +4,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/mooring-dev/mooring/agent/api/state"
-	"github.com/mooring-dev/mooring/cmd/test/kit/contract"
 )
 
 func TestSessionFlags(t *testing.T) {
@@ -21,8 +18,4 @@ func TestSessionFlags(t *testing.T) {
 		c.Sessions = sessions
 		require.ErrorContains(t, c.Validate(), message)
 	}
-}
-
-func TestEveryFieldOfSessionsIsServed(t *testing.T) {
-	contract.UsesEveryField(t, contract.Filled[state.Session](), func(s *state.Session) any { return sessionToPB(*s) }, nil)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/statedisk"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakedisk"
 )
 
@@ -33,7 +34,7 @@ func TestAnAgentOnAFailingStateDiskMonitorsRejectsChangesAndRecovers(t *testing.
 			require.NotEmpty(t, a.Snapshot().Instances)
 			require.Contains(t, a.Snapshot().Capability(state.CapabilityStateDisk).Detail, failure.Error())
 
-			s := controllerServer{NewServer(a, slog.New(slog.DiscardHandler))}
+			s := rpc.ControllerServer{NewServer(a, slog.New(slog.DiscardHandler))}
 			policy := &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{Digest: "d1"}}
 			_, err := s.Apply(t.Context(), &agentpb.ApplyRequest{Epoch: 2, Desired: policy})
 			require.NoError(t, err)
@@ -62,7 +63,7 @@ func TestAnAgentOnAFailingStateDiskMonitorsRejectsChangesAndRecovers(t *testing.
 			require.EventuallyWithT(t, func(c *assert.CollectT) {
 				f.disk.Check(t.Context())
 				assert.NoError(c, f.disk.Err())
-				assert.NoError(c, a.fence.file.Await(t.Context()))
+				assert.FileExists(c, filepath.Join(a.cfg.StateDir, "epoch"))
 				assert.FileExists(c, a.policyPath())
 			}, time.Minute, 10*time.Millisecond)
 
@@ -88,7 +89,7 @@ func TestTheTickNeitherTouchesTheStateDiskNorWaitsForAChange(t *testing.T) {
 
 	heldDuringWrites := []string{
 		"writer.Writer.mu", "writer.pendingUpdates.mu", "journal.Journal.mu", "injector.tableLock.Mutex", "policy.Store.mu",
-		"resize.operationStore.file", "resize.cacheKeeper.file", "isolation.Manager.mu", "activeprobe.refusals.mu", "daemon.fence.requestsMu",
+		"resize.operationStore.file", "resize.cacheKeeper.file", "isolation.Manager.mu", "activeprobe.refusals.mu", "rpc.Fence.requestsMu",
 	}
 	var held []string
 	for lock, name := range componentLocks(a) {

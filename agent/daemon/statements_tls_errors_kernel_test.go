@@ -21,6 +21,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
+	"github.com/mooring-dev/mooring/agent/rpc"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
@@ -46,7 +47,7 @@ func TestErrorsInsideTLSAreUnknown(t *testing.T) {
 		snap := &state.Snapshot{Time: at, Instances: []state.InstanceStatus{{Instance: in}}}
 		require.NoError(t, a.statements.Report(snap))
 		a.trends.Add(snap)
-		return screen.Samples(countersToPB(snap, "", defaultTextBytes))
+		return screen.Samples(rpc.CountersToPB(snap, "", rpc.DefaultTextBytes))
 	}
 	before := read(began)
 
@@ -74,7 +75,7 @@ func TestErrorsInsideTLSAreUnknown(t *testing.T) {
 	require.Len(t, page.Findings, 1)
 	require.Contains(t, page.Findings[0].Next, "statements.tlsText")
 
-	steps := measure.Steps(&agentpb.HistoryReply{Steps: stepsToPB(history.Points, began, ended)})
+	steps := measure.Steps(&agentpb.HistoryReply{Steps: rpc.StepsToPB(history.Points, began, ended)})
 	_, _, err = guard.NewGuard(&crdtypes.GuardLimit{MaxErrors: "5%"}, steps)
 	require.ErrorContains(t, err, "the error rate cannot be guarded")
 	require.True(t, trendbook.ApplicationsUseTLS(a.trends.Since("a", time.Time{})), "a statement fault would miss every application client")

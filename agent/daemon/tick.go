@@ -28,7 +28,7 @@ func (a *Agent) tick(ctx context.Context) {
 		Epoch:        a.fence.Highest(),
 	}
 	if certs := a.certificates.Load(); certs != nil {
-		next.CertificateExpires = certs.expires()
+		next.CertificateExpires = certs.Expires()
 	}
 	if a.policy.TakeChanged() {
 		a.discovery.Invalidate()

@@ -180,3 +180,13 @@ func (a *Archive) Identities() []trendbook.Identity {
 	}
 	return all
 }
+
+// Find returns the matching instance that was seen last. It does not block.
+func (a *Archive) Find(matches func(trendbook.Identity) bool) (trendbook.Identity, bool) {
+	all := a.Identities()
+	i := slices.IndexFunc(all, matches)
+	if i < 0 {
+		return trendbook.Identity{}, false
+	}
+	return all[i], true
+}

@@ -32,7 +32,8 @@ var (
 	installer = code("deploy", "cmd/mooringctl/install", "controller/api/v1alpha1", "agent/api/crdtypes", "controller/api/crds",
 		"controller/admission/celrules", "controller/admission/webhook")
 	// stored is the code that reads what an earlier release has written or sent.
-	stored = code("agent/api/agentpb", "agent/node/journal", "agent/api/change", "agent/api/trend", "agent/storage/history",
+	stored = code("agent/api/agentpb", "agent/rpc",
+		"agent/node/journal", "agent/api/change", "agent/api/trend", "agent/storage/history",
 		"agent/diagnosis/trendbook", "agent/storage/recordstore", "agent/node/policy", "agent/node/statedisk",
 		"controller/api/v1alpha1", "agent/api/crdtypes", "controller/cluster/fleet")
 	drills = code("controller/drills/experiment", "controller/safety/disruption", "controller/cluster/inventory",
