@@ -402,12 +402,12 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 }
 
 // awaitCache waits for the initial cache sync. Before that, a pod that is not cached yet would appear to
-// be deleted.
+// be deleted. It also waits for the index, without which the report of each agent would copy whole namespaces.
 func (c *Controller) awaitCache(ctx context.Context, cl cluster.Cluster) bool {
 	c.wait("the initial cache sync with the API server")
 	for ctx.Err() == nil {
 		some, cancel := context.WithTimeout(ctx, waitLogInterval)
-		synced := cl.GetCache().WaitForCacheSync(some)
+		synced := cl.GetCache().WaitForCacheSync(some) && toolscache.WaitForCacheSync(some.Done(), c.r.Inventory.Selection.Complete)
 		cancel()
 		if synced {
 			reader := client.Reader(cl.GetClient())

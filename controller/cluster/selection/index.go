@@ -38,6 +38,12 @@ func NewIndex(c *kube.Client) *Index {
 // CompleteWhen sets the function that reports whether Observe has received all objects that the cache started with.
 func (x *Index) CompleteWhen(complete func() bool) { x.complete.Store(&complete) }
 
+// Complete reports whether lookups no longer list a whole namespace.
+func (x *Index) Complete() bool {
+	complete := x.complete.Load()
+	return complete != nil && (*complete)()
+}
+
 // Observe takes an object that was created (old is nil), updated or deleted (new is nil). It ignores other kinds.
 func (x *Index) Observe(old, new any) {
 	o, ok := cmp.Or(new, old).(client.Object)
@@ -62,8 +68,7 @@ func (x *Index) Observe(old, new any) {
 
 // Namespace returns the objects of a namespace.
 func (x *Index) Namespace(ctx context.Context, name string) (*Namespace, error) {
-	complete := x.complete.Load()
-	if complete == nil || !(*complete)() {
+	if !x.Complete() {
 		return x.list(ctx, name)
 	}
 
