@@ -132,7 +132,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 		gauge(g.killSwitch, on)
 	}
 	var experiments v1alpha1.ChaosExperimentList
-	if reader.List(ctx, &experiments) == nil {
+	if reader.List(ctx, &experiments, kube.NoCopy) == nil {
 		for cluster, pods := range clustersUnderExperiment(experiments.Items, time.Now()) {
 			gauge(g.underTest, 1, cluster.Namespace, cluster.String())
 			for _, pod := range pods {
@@ -148,7 +148,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 		}
 	}
 	var resizes v1alpha1.InstanceResizeList
-	if reader.List(ctx, &resizes) == nil {
+	if reader.List(ctx, &resizes, kube.NoCopy) == nil {
 		counts := map[v1alpha1.ResizePhase]int{v1alpha1.ResizeFailed: 0} // start at 0, so that an alert detects the first failure
 		lost := map[[2]string]int{}
 		for i := range resizes.Items {
@@ -171,7 +171,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 		}
 	}
 	var policies v1alpha1.DatabasePolicyList
-	if reader.List(ctx, &policies) == nil {
+	if reader.List(ctx, &policies, kube.NoCopy) == nil {
 		gauge(g.policies, len(policies.Items))
 		nodes := map[string]bool{}
 		for i := range policies.Items {
