@@ -469,7 +469,7 @@ bench-fit: testbed ## what fits against kube-scheduler on 500 seeded clusters, a
 	go test -tags $(TAGS),kube -count 1 -timeout 30m -v ./cmd/test/bench/fit -clusters 500
 	$(SCENARIO_TEST) -v -run '^TestBenchLosses$$'
 
-bench-scale: build ## the controller with 100 and 1,000 simulated nodes
+bench-scale: build ## the controller in a simulated bank of 1,000 and 5,000 nodes (SCALEFLAGS="--rows start,leases")
 	@$(SETUP) kube
 	$(BUILD) ./cmd/test/bench/scale
 	bin/scale $(SCALEFLAGS)

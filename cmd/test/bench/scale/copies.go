@@ -56,6 +56,7 @@ func (all *models) newPod(outline *corev1.Pod, owner workload, address string) *
 func (all *models) newNode(n *node, i int) *corev1.Node {
 	o := all.Node
 	rename(&o.ObjectMeta, "", n.name)
+	o.Spec.Taints = nil // the API server taints a new node until it is ready
 
 	o.Labels = maps.Clone(o.Labels)
 	o.Labels[corev1.LabelHostname] = n.name

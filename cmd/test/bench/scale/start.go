@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -58,6 +60,12 @@ func (m *measurement) start(ctx context.Context, streaming bool) (startCost, err
 }
 
 func (m *measurement) firstPass(ctx context.Context, cost *startCost) (err error) {
+	// Otherwise chance decides whether the cgroup is charged for the program's pages.
+	_, err = os.ReadFile(filepath.Join(m.bin, controllerName))
+	if err != nil {
+		return err
+	}
+
 	begun := time.Now()
 	epoch := m.epoch()
 

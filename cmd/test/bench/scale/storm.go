@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -23,6 +24,11 @@ const atOnce = 16
 // it. Each time its pod changes, and its agent has something new to say: two events. The
 // controller has to bear them, whatever their number, and to be right in the end.
 func (m *measurement) storm(ctx context.Context) error {
+	err := m.failAll(ctx)
+	if err != nil {
+		return err
+	}
+
 	c := m.leader
 	before, err := m.costs(ctx, c)
 	if err != nil {
@@ -53,7 +59,7 @@ func (m *measurement) storm(ctx context.Context) error {
 	m.most("writes to the API server by the controller in a storm of events", (after.writes-before.writes)/stormy, "per s", 50)
 	m.most("the most memory that it had then", peak/(1<<20), "MiB", 1024)
 	calm := time.Now()
-	if err := until(ctx, patience, func(ctx context.Context) error { return errors.Join(m.allAlive(ctx), m.api.Died()) }); err != nil {
+	if err := until(ctx, patience, func(ctx context.Context) error { return errors.Join(m.allSayAlive(ctx, metav1.ConditionTrue), m.api.Died()) }); err != nil {
 		return err
 	}
 	m.most("until the policies' status said that all databases are well again", time.Since(calm).Seconds(), "s", 30)
@@ -70,14 +76,23 @@ func (m *measurement) storm(ctx context.Context) error {
 	return nil
 }
 
-// allAlive is nil once every policy says that instances of it looked dead, and do not any more.
-func (m *measurement) allAlive(ctx context.Context) error {
+// failAll waits until each policy has noticed a failure, which a short one in the storm does not guarantee.
+func (m *measurement) failAll(ctx context.Context) error {
+	err := m.write(ctx, atOnce, func(first int) error { return m.turn(ctx, first, false) })
+	if err != nil {
+		return err
+	}
+	return m.await(ctx, func(ctx context.Context) error { return m.allSayAlive(ctx, metav1.ConditionFalse) })
+}
+
+// allSayAlive is nil once the condition Alive of every policy has that status.
+func (m *measurement) allSayAlive(ctx context.Context, status metav1.ConditionStatus) error {
 	var all v1alpha1.DatabasePolicyList
 	if err := m.kube.List(ctx, &all); err != nil {
 		return err
 	}
 	for i := range all.Items {
-		if p := &all.Items[i]; !meta.IsStatusConditionTrue(p.Status.Conditions, v1alpha1.PolicyAlive) {
+		if p := &all.Items[i]; !meta.IsStatusConditionPresentAndEqual(p.Status.Conditions, v1alpha1.PolicyAlive, status) {
 			return fmt.Errorf("policy of %s: %v", p.Namespace, meta.FindStatusCondition(p.Status.Conditions, v1alpha1.PolicyAlive))
 		}
 	}
