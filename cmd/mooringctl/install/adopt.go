@@ -67,7 +67,7 @@ func adoptedManifest(current *object) (map[string]any, error) {
 	switch {
 	case previous["rules"] != nil:
 		previous["rules"] = released["rules"]
-	case current.GetKind() == "DaemonSet" && released["spec"] != nil:
+	case (current.GetKind() == "DaemonSet" || current.GetKind() == "Deployment") && released["spec"] != nil:
 		firstContainer(previous)["resources"] = firstContainer(released)["resources"]
 	}
 	return previous, nil

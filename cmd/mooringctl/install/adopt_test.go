@@ -56,6 +56,17 @@ func TestAdoptionRaisesOnlyTheDefaultMemory(t *testing.T) {
 	}
 }
 
+func TestAnUpgradeKeepsTheCPURequestWithinTheUsersLimit(t *testing.T) {
+	controller := reference("apps/v1", "Deployment", defaultNamespace, controllerName)
+	next := fromRelease(t, controller)
+	resourcesOf(next, "requests")["cpu"] = "500m"
+
+	live := fromRelease(t, controller)
+	resourcesOf(live, "limits")["cpu"] = "200m"
+
+	require.Equal(t, "200m", resourcesOf(upgraded(t, live, next), "requests")["cpu"])
+}
+
 func TestAdoptionRemovesSupersededRulesButNotTheUsers(t *testing.T) {
 	for _, name := range []string{canaryName, controllerName} {
 		live := fromRelease(t, reference(rbacV1, "ClusterRole", "", name))

@@ -65,7 +65,7 @@ func (ch change) applyTo(live *object) (*object, error) {
 	setAnnotation(result, renderedAnnotation, string(rendered))
 	if kind := desired.GetKind(); kind == "DaemonSet" || kind == "Deployment" {
 		setAnnotation(result, versionAnnotation, ch.version)
-		fitMemoryRequest(result)
+		fitRequests(result)
 		// An unfinished uninstall leaves the agents stopped.
 		unstructured.RemoveNestedField(result.Object, "spec", "template", "spec", "nodeSelector", stoppedLabel)
 	}
@@ -88,14 +88,16 @@ func (ch change) mergeInto(live *object) (*object, error) {
 	return &object{Object: runtime.DeepCopyJSON(takeDesired.mergeMaps(current, ch.desired.Object, merged))}, nil
 }
 
-// fitMemoryRequest lowers a request that exceeds the user's own limit, which the API server would reject.
-func fitMemoryRequest(workload *object) {
+// fitRequests lowers a request that exceeds the user's own limit, which the API server would reject.
+func fitRequests(workload *object) {
 	for _, container := range children(child(workload.Object, "spec", "template", "spec"), "containers") {
 		requests, limits := child(container, "resources", "requests"), child(container, "resources", "limits")
-		request, requestErr := apiresource.ParseQuantity(fmt.Sprint(requests["memory"]))
-		limit, limitErr := apiresource.ParseQuantity(fmt.Sprint(limits["memory"]))
-		if requestErr == nil && limitErr == nil && request.Cmp(limit) > 0 {
-			requests["memory"] = limits["memory"]
+		for _, resource := range []string{"cpu", "memory"} {
+			request, requestErr := apiresource.ParseQuantity(fmt.Sprint(requests[resource]))
+			limit, limitErr := apiresource.ParseQuantity(fmt.Sprint(limits[resource]))
+			if requestErr == nil && limitErr == nil && request.Cmp(limit) > 0 {
+				requests[resource] = limits[resource]
+			}
 		}
 	}
 }

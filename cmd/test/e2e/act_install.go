@@ -30,6 +30,10 @@ const agentTuning = `[
 {"op": "add", "path": "/spec/template/spec/containers/0/livenessProbe/failureThreshold", "value": 30},
 {"op": "replace", "path": "/spec/template/spec/containers/0/readinessProbe/periodSeconds", "value": 2}]`
 
+// controllerTuning leaves the small node's resources to the databases.
+const controllerTuning = `[
+{"op": "replace", "path": "/spec/template/spec/containers/0/resources/requests", "value": {"cpu": "50m", "memory": "64Mi"}}]`
+
 // recordBaseline records the state of the node without Mooring, for comparison after the uninstallation.
 func (s *stage) recordBaseline(ctx context.Context) (err error) {
 	s.before, err = s.traces(ctx)
@@ -50,6 +54,7 @@ func (s *stage) install(ctx context.Context) error {
 	}
 	for _, args := range [][]string{
 		{"patch", "daemonset", "mooring-agent", "-n", system, "--type=json", "-p", agentTuning},
+		{"patch", "deployment", "mooring-controller", "-n", system, "--type=json", "-p", controllerTuning},
 		{"scale", "deployment", "mooring-controller", "-n", system, "--replicas=1"},
 	} {
 		if _, err := s.Kubectl(ctx, args...); err != nil {

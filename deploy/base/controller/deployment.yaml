@@ -92,9 +92,10 @@ spec:
           timeoutSeconds: 5
           failureThreshold: 3
         resources:
+          # See "Controller size" in docs/reference/installation.md.
           requests:
-            cpu: 50m
-            memory: 64Mi
+            cpu: 500m
+            memory: 512Mi
           limits:
             cpu: "1"
             memory: 1Gi

@@ -122,10 +122,11 @@ controller:
   nodeSelector:
     kubernetes.io/os: linux
   tolerations: []
+  # Enough for 1,000 nodes. See "Controller size" in docs/reference/installation.md.
   resources:
     requests:
-      cpu: 50m
-      memory: 64Mi
+      cpu: 500m
+      memory: 512Mi
     limits:
       cpu: "1"
       memory: 1Gi

@@ -22,6 +22,7 @@ spec:
       nodeSelector: {kubernetes.io/hostname: node1}
       containers:
       - name: controller
+        resources: {requests: {cpu: 50m, memory: 64Mi}}
         livenessProbe: {periodSeconds: 60, timeoutSeconds: 30}
         readinessProbe: {periodSeconds: 15, timeoutSeconds: 30}`
 	canaryPatch = `
