@@ -34,7 +34,7 @@ func (c *client) printActive(in []*agentpb.Instance) error {
 		if a.GetHeartbeatAge() != nil {
 			heartbeat = a.GetHeartbeatAge().AsDuration().Round(time.Millisecond).String()
 		}
-		row(t, i.GetName(), yesNo(a.Up), a.GetRole(), yesNo(a.ReadOnly), lag, behind, heartbeat, probes(a), activeNote(a))
+		screen.CleanRow(t, i.GetName(), yesNo(a.Up), a.GetRole(), yesNo(a.ReadOnly), lag, behind, heartbeat, probes(a), activeNote(a))
 	}
 	return t.Flush()
 }

@@ -175,7 +175,7 @@ func (c *client) printKinds(all []kindInfo) error {
 		if !k.Resumable {
 			resumable = "no"
 		}
-		row(t, k.Name, k.Family, k.Ending, recoverable, resumable, k.Needs, k.Tier, units.ExactDuration(k.longest), strings.Join(params, " "))
+		screen.CleanRow(t, k.Name, k.Family, k.Ending, recoverable, resumable, k.Needs, k.Tier, units.ExactDuration(k.longest), strings.Join(params, " "))
 	}
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)

@@ -156,7 +156,7 @@ func (c *client) haltAgents(ctx context.Context, o fleet.Options, agents []strin
 	slices.SortStableFunc(results, func(a, b result) int { return min(1, len(a.Error)) - min(1, len(b.Error)) })
 	t, failed := screen.Table(c.out, "AGENT", "ENDED", "ERROR"), 0
 	for _, r := range results {
-		row(t, r.Agent, len(r.Ended), r.Error)
+		screen.CleanRow(t, r.Agent, len(r.Ended), r.Error)
 		failed += min(1, len(r.Error))
 	}
 	printed := t.Flush

@@ -109,7 +109,7 @@ func (c *client) printMemoryDistribution(ctx context.Context, a agentpb.AgentCli
 	}
 	t := screen.Table(c.out, "NUMA NODE", "SHARE OF MEMORY")
 	for _, node := range slices.Sorted(maps.Keys(r.GetShares())) {
-		row(t, node, fmt.Sprintf("%.1f%%", 100*r.GetShares()[node]))
+		screen.CleanRow(t, node, fmt.Sprintf("%.1f%%", 100*r.GetShares()[node]))
 	}
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
@@ -179,7 +179,7 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 		if len(n.Instances) > 0 {
 			t := screen.Table(c.out, "  INSTANCE", "ID", "ROLE", "CPU", "MEMORY HERE", "PINNED TO", "DISK")
 			for _, i := range n.Instances {
-				row(t, "  "+i.Name, i.ID, i.Role, cpu(i.CPUMillicores), units.Size(i.Bytes), i.place(), i.disk())
+				screen.CleanRow(t, "  "+i.Name, i.ID, i.Role, cpu(i.CPUMillicores), units.Size(i.Bytes), i.place(), i.disk())
 			}
 			if err := t.Flush(); err != nil {
 				return fmt.Errorf("print: %w", err)

@@ -126,7 +126,7 @@ func (c *client) printPool(p *agentpb.Pool) error {
 			committed = text(s.GetCommitted())
 		}
 		percent := func(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) }
-		row(t, where, s.GetResource(), committed, text(s.GetCapacity()), percent(float64(s.GetCommitted())/float64(max(1, s.GetCapacity()))),
+		screen.CleanRow(t, where, s.GetResource(), committed, text(s.GetCapacity()), percent(float64(s.GetCommitted())/float64(max(1, s.GetCapacity()))),
 			percent(s.GetBlue()), percent(s.GetYellow()), percent(s.GetRed()), above)
 	}
 	if err := t.Flush(); err != nil {

@@ -155,7 +155,7 @@ func (c *client) printSimulation(s *simulation) error {
 	t := screen.Table(c.out, "STRATEGY", "STRANDED CPU", "STRANDED MEMORY", "REMOTE", "PLACED", "REJECTED", "TURNED AWAY", "RECREATED", "MOVED",
 		"MOVES/INSTANCE/MONTH")
 	for _, r := range s.Results {
-		row(t, r.Way, percent(r.StrandedCPU), percent(r.StrandedMemory), percent(r.Remote),
+		screen.CleanRow(t, r.Way, percent(r.StrandedCPU), percent(r.StrandedMemory), percent(r.Remote),
 			r.Placed, r.Refused, r.TurnedAway, r.Remade, r.Moved, fmt.Sprintf("%.2f", r.MovesPerMonth))
 	}
 	if err := t.Flush(); err != nil {

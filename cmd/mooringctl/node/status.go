@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -90,7 +89,7 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	fmt.Fprintf(c.out, "%d unrecognized listening processes ignored\n\n", s.GetUnknownListeners())
 	t := screen.Table(c.out, "NUMA NODE", "CPUS", "MEMORY", "FREE", "DISTANCES")
 	for _, n := range s.GetNodes() {
-		row(t, n.GetId(), n.GetCpus(), units.Size(n.GetTotalBytes()), units.Size(n.GetFreeBytes()), strings.Trim(fmt.Sprint(n.GetDistances()), "[]"))
+		screen.CleanRow(t, n.GetId(), n.GetCpus(), units.Size(n.GetTotalBytes()), units.Size(n.GetFreeBytes()), strings.Trim(fmt.Sprint(n.GetDistances()), "[]"))
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -200,7 +199,7 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 		if f, known := state.Engine(i.GetEngine()).Facts(); known && f.Wire == "" {
 			statements, note = "-", cmp.Or(note, "statements are not timed or audited for this engine")
 		}
-		row(t, i.GetName(), i.GetId(), i.GetEngine(), strings.Trim(fmt.Sprint(i.GetPorts()), "[]"), cpu(r.GetCpuMillicores()),
+		screen.CleanRow(t, i.GetName(), i.GetId(), i.GetEngine(), strings.Trim(fmt.Sprint(i.GetPorts()), "[]"), cpu(r.GetCpuMillicores()),
 			limit(r.GetMemoryLimitBytes()), units.Size(r.GetMemoryInUseBytes()), numaNode(i), share(i), statements, mean, note)
 	}
 	if err := t.Flush(); err != nil {
@@ -237,7 +236,7 @@ func (c *client) printDeclared(in []*agentpb.Instance) error {
 	fmt.Fprintln(c.out)
 	t := screen.Table(c.out, "INSTANCE", "POLICY", "CLUSTER", "ROLE", "WANTED", "NOTE")
 	for _, i := range in {
-		row(t, i.GetName(), i.GetPolicy(), i.GetCluster(), i.GetRole(), i.GetNuma(), placementNote(i))
+		screen.CleanRow(t, i.GetName(), i.GetPolicy(), i.GetCluster(), i.GetRole(), i.GetNuma(), placementNote(i))
 	}
 	return t.Flush()
 }
@@ -257,10 +256,10 @@ func (c *client) printOperations(in []*agentpb.Instance) error {
 			}
 			unknown := unknownOutcomes(i, o)
 			if unknown == 0 || unknown < o.GetCount() {
-				row(t, i.GetName(), o.GetName(), outcome, o.GetCount()-unknown, units.RoundedDuration(mean))
+				screen.CleanRow(t, i.GetName(), o.GetName(), outcome, o.GetCount()-unknown, units.RoundedDuration(mean))
 			}
 			if unknown > 0 {
-				row(t, i.GetName(), o.GetName(), "unknown", unknown, units.RoundedDuration(mean))
+				screen.CleanRow(t, i.GetName(), o.GetName(), "unknown", unknown, units.RoundedDuration(mean))
 			}
 		}
 	}
@@ -283,7 +282,7 @@ func (c *client) printFaults(faults []*agentpb.Fault) error {
 		if f.GetPhase() == "ended" && f.GetHits() == 0 && slices.Contains([]string{"deadline", "lease", "stopped"}, f.GetReason()) {
 			note += "; no hits"
 		}
-		row(t, f.GetUid(), f.GetKind(), f.GetInstance(), params(f.GetParams()), f.GetPhase(),
+		screen.CleanRow(t, f.GetUid(), f.GetKind(), f.GetInstance(), params(f.GetParams()), f.GetPhase(),
 			f.GetStarted().AsTime().Local().Format(time.TimeOnly), ends, f.GetHits(), note)
 	}
 	return t.Flush()
@@ -317,15 +316,4 @@ func (c *client) doctorCommand() *cobra.Command {
 			})
 		},
 	}
-}
-
-func row(t *tabwriter.Writer, cells ...any) {
-	s := make([]string, len(cells))
-	for i, cell := range cells {
-		s[i] = screen.Clean(fmt.Sprint(cell)) // also removes line breaks
-		if s[i] == "" {
-			s[i] = "-"
-		}
-	}
-	fmt.Fprintln(t, strings.Join(s, "\t"))
 }

@@ -41,7 +41,7 @@ func (c *client) printTLS(in []*agentpb.Instance) error {
 	t := screen.Table(c.out, "INSTANCE", "TLS TEXT", "METHOD", "NEEDS UPROBES", "DETAIL")
 	for _, i := range in {
 		x := i.GetTlsText()
-		row(t, i.GetName(), x.GetState(), x.GetMethod(), x.GetNeededBy(), x.GetDetail())
+		screen.CleanRow(t, i.GetName(), x.GetState(), x.GetMethod(), x.GetNeededBy(), x.GetDetail())
 	}
 	return t.Flush()
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,13 +19,11 @@ import (
 
 // top is one invocation of `mooringctl top`.
 type top struct {
-	client       *client
-	interval     time.Duration
-	once         bool
-	sort         string
-	instance     string
-	digests      int
-	transactions uint
+	client   *client
+	interval time.Duration
+	once     bool
+	show     screen.TopFlags
+	instance string
 
 	// old and now are the last two distinct samples.
 	old, now *agentpb.CountersReply
@@ -71,22 +68,15 @@ func (c *client) topCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.DurationVar(&t.interval, "interval", time.Second, "refresh interval")
 	f.BoolVar(&t.once, "once", false, "print one frame and exit")
-	f.StringVar(&t.sort, "sort", "load", "sort order: "+strings.Join(screen.Sorts(), ", "))
-	f.IntVar(&t.digests, "digests", 20, "number of statement digests to show")
-	f.UintVar(&t.transactions, "transactions", screen.DefaultTransactions, "number of transaction templates to show")
+	t.show.AddTo(f)
 	return cmd
 }
 
 func (t *top) check() error {
-	switch {
-	case t.interval < 100*time.Millisecond:
+	if t.interval < 100*time.Millisecond {
 		return fmt.Errorf("--interval %v must be at least 100ms", t.interval)
-	case !slices.Contains(screen.Sorts(), t.sort):
-		return fmt.Errorf("invalid --sort %q: use one of %s", t.sort, strings.Join(screen.Sorts(), ", "))
-	case t.digests < 0:
-		return fmt.Errorf("--digests %d must not be negative", t.digests)
 	}
-	return nil
+	return t.show.Check()
 }
 
 func (t *top) run(ctx context.Context, a agentpb.AgentClient) error {
@@ -98,17 +88,15 @@ func (t *top) run(ctx context.Context, a agentpb.AgentClient) error {
 		return err
 	}
 	if t.once {
-		f := t.frame(t.sort)
+		f := t.frame(t.show.Sort)
 		return t.print(&f)
 	}
 	next := func(ctx context.Context, sort string) (screen.Frame, error) {
 		err := t.sample(ctx, a)
 		return t.frame(sort), err
 	}
-	if t.client.format == "json" {
-		return t.stream(ctx, next)
-	}
-	live := screen.Live{Out: t.client.out, In: os.Stdin, Interval: t.interval, Sort: t.sort, Next: next}
+	live := screen.Live{Out: t.client.out, In: os.Stdin, Interval: t.interval, Sort: t.show.Sort, Next: next}
+	live.JSON = t.client.format == "json"
 	return live.Run(ctx)
 }
 
@@ -156,33 +144,10 @@ func (t *top) frame(sort string) screen.Frame {
 		old = screen.Samples(t.old)
 		interval = max(0, at.Sub(t.old.GetTime().AsTime()))
 	}
-	f := screen.Build(old, screen.Samples(t.now), t.digests, sort)
-	f.LimitTransactions(t.transactions)
+	f := screen.Build(old, screen.Samples(t.now), t.show.Digests, sort)
+	f.LimitTransactions(t.show.Transactions)
 	f.Time, f.Node, f.Agent, f.Probe, f.Interval = at, t.now.GetNodeName(), t.now.GetVersion(), t.now.GetProbe().GetMode(), interval.Seconds()
 	return f
-}
-
-// stream prints one line of JSON per interval.
-func (t *top) stream(ctx context.Context, next func(context.Context, string) (screen.Frame, error)) error {
-	tick := time.NewTicker(t.interval)
-	defer tick.Stop()
-	for {
-		f, err := next(ctx, t.sort)
-		if ctx.Err() != nil {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if err := screen.JSONLine(t.client.out, &f); err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-	}
 }
 
 func (t *top) print(f *screen.Frame) error {

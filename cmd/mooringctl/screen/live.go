@@ -30,14 +30,16 @@ type Live struct {
 	In       *os.File
 	Interval time.Duration
 	Sort     string
+	// JSON prints each frame as one line of JSON, also on a terminal.
+	JSON bool
 	// Next takes a new sample and returns its frame in the given sort order.
 	Next func(ctx context.Context, sort string) (Frame, error)
 }
 
-// terminal returns Out as a file if it is a terminal, and otherwise nil.
+// terminal returns Out as a file if frames are drawn on a terminal, and otherwise nil.
 func (l *Live) terminal() *os.File {
 	f, ok := l.Out.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
+	if !ok || l.JSON || !term.IsTerminal(int(f.Fd())) {
 		return nil
 	}
 	return f
@@ -131,6 +133,9 @@ func terminalSize(columns, rows int, err error) (int, int) {
 }
 
 func (l *Live) draw(f *Frame, tty *os.File) error {
+	if l.JSON {
+		return JSONLine(l.Out, f)
+	}
 	if tty == nil {
 		_, err := io.WriteString(l.Out, strings.Join(f.Lines(unlimitedWidth), "\n")+"\n\n")
 		return err

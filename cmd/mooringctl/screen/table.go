@@ -16,10 +16,15 @@ func Table(w io.Writer, head ...string) *tabwriter.Writer {
 }
 
 // Row prints a table row on one line. Empty cells are printed as a dash.
-func Row(t io.Writer, cells ...any) {
+func Row(t io.Writer, cells ...any) { row(t, OneLine, cells) }
+
+// CleanRow is Row with Clean, which keeps spaces and shows where it has replaced a character.
+func CleanRow(t io.Writer, cells ...any) { row(t, Clean, cells) }
+
+func row(t io.Writer, clean func(string) string, cells []any) {
 	s := make([]string, len(cells))
 	for i, cell := range cells {
-		s[i] = OneLine(fmt.Sprint(cell))
+		s[i] = clean(fmt.Sprint(cell))
 		if s[i] == "" {
 			s[i] = "-"
 		}

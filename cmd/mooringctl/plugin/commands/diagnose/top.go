@@ -24,9 +24,7 @@ type top struct {
 	interval     time.Duration
 	intervalFlag *pflag.Flag
 	once         bool
-	sort         string
-	digests      int
-	transactions uint
+	show         screen.TopFlags
 	window       window
 
 	old, now sample
@@ -56,9 +54,7 @@ func NewTopCommand(c *plugin.Client) *cobra.Command {
 	f.DurationVar(&t.interval, "interval", 5*time.Second, "refresh interval, at least 2s")
 	t.intervalFlag = f.Lookup("interval")
 	f.BoolVar(&t.once, "once", false, "print one frame and exit")
-	f.StringVar(&t.sort, "sort", "load", "sort order: "+strings.Join(screen.Sorts(), ", "))
-	f.IntVar(&t.digests, "digests", 20, "number of statement digests to show")
-	f.UintVar(&t.transactions, "transactions", screen.DefaultTransactions, "number of transaction templates to show")
+	t.show.AddTo(f)
 	t.window.addFlags(cmd, defaultWindow)
 	return cmd
 }
@@ -67,13 +63,12 @@ func (t *top) run(ctx context.Context, r *request) error {
 	t.request = r
 	// Agents refresh their counters once per second, and rates need two samples.
 	minInterval := 2 * r.RetryInterval
+	invalid := t.show.Check()
 	switch {
 	case t.interval < minInterval:
 		return plugin.Invalidf("--interval %v must be at least %v", t.interval, minInterval)
-	case !slices.Contains(screen.Sorts(), t.sort):
-		return plugin.Invalidf("invalid --sort %q: use one of %s", t.sort, strings.Join(screen.Sorts(), ", "))
-	case t.digests < 0:
-		return plugin.Invalidf("--digests %d must not be negative", t.digests)
+	case invalid != nil:
+		return plugin.Invalidf("%v", invalid)
 	case t.window.at != "" || t.window.since.Given:
 		return t.stored(ctx)
 	}
@@ -103,10 +98,10 @@ func (t *top) run(ctx context.Context, r *request) error {
 	case <-time.After(t.interval):
 	}
 	if !once {
-		live := screen.Live{Out: r.Out, In: os.Stdin, Interval: t.interval, Sort: t.sort, Next: t.next}
+		live := screen.Live{Out: r.Out, In: os.Stdin, Interval: t.interval, Sort: t.show.Sort, Next: t.next}
 		return live.Run(ctx)
 	}
-	f, err := t.next(ctx, t.sort)
+	f, err := t.next(ctx, t.show.Sort)
 	if err != nil {
 		return err
 	}
@@ -141,15 +136,15 @@ func (t *top) printBetweenReadings(reply *query.Reply, end time.Time) error {
 		}
 		before, after, covered = append(before, old[0]), append(after, now[0]), max(covered, now[0].Time.Sub(old[0].Time))
 	}
-	f := screen.Build(before, after, t.digests, t.sort)
-	f.ShowDatabases(reply.Databases, t.databaseView(t.sort))
-	f.LimitTransactions(t.transactions)
+	f := screen.Build(before, after, t.show.Digests, t.show.Sort)
+	f.ShowDatabases(reply.Databases, t.databaseView(t.show.Sort))
+	f.LimitTransactions(t.show.Transactions)
 	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, failures(reply), end, covered.Seconds()
 	return t.print(f)
 }
 
 func (t *top) databaseView(sort string) screen.DatabaseView {
-	return screen.DatabaseView{Statements: t.digests, Sort: sort, Wide: t.Format == "wide"}
+	return screen.DatabaseView{Statements: t.show.Digests, Sort: sort, Wide: t.Format == "wide"}
 }
 
 func (t *top) print(f screen.Frame) error {
@@ -191,9 +186,9 @@ func (t *top) next(ctx context.Context, sort string) (screen.Frame, error) {
 			fresh = append(fresh, s)
 		}
 	}
-	f := screen.Build(t.old.instances, fresh, t.digests, sort)
+	f := screen.Build(t.old.instances, fresh, t.show.Digests, sort)
 	f.ShowDatabases(t.now.databases, t.databaseView(sort))
-	f.LimitTransactions(t.transactions)
+	f.LimitTransactions(t.show.Transactions)
 	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, missing, t.now.at, t.now.at.Sub(t.old.at).Seconds()
 	return f, nil
 }
