@@ -114,14 +114,11 @@ type Statements struct {
 	sampled, sweepDue bool
 }
 
-// OpenStatements loads and attaches the programs, which are idle until Set names a server. If the kernel rejects a
+// OpenStatementsFor loads and attaches the programs, which are idle until Set names a server. If the kernel rejects a
 // program, the error wraps *ebpf.VerifierError. Nothing is left behind after an error.
 //
 // Use Verify to check that the programs run. Loading needs CAP_BPF and CAP_PERFMON, or CAP_SYS_ADMIN before Linux
 // 5.8, and takes about a second on a slow machine. ModeTracepoint mounts tracefs if necessary.
-func OpenStatements(m Mode) (*Statements, error) { return OpenStatementsFor(m, CapacityFor(0)) }
-
-// OpenStatementsFor is like OpenStatements, but with the given capacity.
 func OpenStatementsFor(m Mode, c Capacity) (*Statements, error) {
 	if c.Instances < 1 || c.Instances > MaxInstances || c.CPUs < 1 {
 		return nil, fmt.Errorf("open statement timer: capacity %+v needs 1 to %d instances and a CPU", c, MaxInstances)

@@ -72,7 +72,7 @@ func testModes(t testing.TB) []Mode {
 
 func openTimer(t testing.TB, mode Mode) *Statements {
 	t.Helper()
-	return timerOf(t, string(mode), func() (*Statements, error) { return OpenStatements(mode) })
+	return timerOf(t, string(mode), func() (*Statements, error) { return OpenStatementsFor(mode, CapacityFor(0)) })
 }
 
 // counts is how often each operation occurred; errors have a "!" behind.

@@ -69,7 +69,7 @@ func TestStatementObjects(t *testing.T) {
 }
 
 func TestOpenStatementsRefusesAnUnknownMode(t *testing.T) {
-	_, err := OpenStatements("kprobe")
+	_, err := OpenStatementsFor("kprobe", CapacityFor(0))
 	require.ErrorContains(t, err, `mode "kprobe"`)
 }
 

@@ -36,7 +36,7 @@ var loadedTimers = map[string]*loadedTimer{}
 // first one of each way is made by open, as is one that is wanted while another is in use.
 func timerOf(t testing.TB, way string, open func() (*Statements, error)) *Statements {
 	t.Helper()
-	require.NoError(t, rlimit.RemoveMemlock()) // open may bypass OpenStatements
+	require.NoError(t, rlimit.RemoveMemlock()) // open may bypass OpenStatementsFor
 	loaded := loadedTimers[way]
 	var s *Statements
 	free := loaded != nil && loaded.user.coll == nil

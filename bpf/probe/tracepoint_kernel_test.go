@@ -66,7 +66,7 @@ func openTimerWithoutBTF(t *testing.T) *Statements {
 	var err error
 	proc.OnDiscardedThread(func() {
 		if err = hideBTF(); err == nil {
-			s, err = OpenStatements(ModeTracepoint)
+			s, err = OpenStatementsFor(ModeTracepoint, CapacityFor(0))
 		}
 	})
 	require.NoError(t, err)

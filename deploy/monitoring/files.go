@@ -1,10 +1,7 @@
 package monitoring
 
 import (
-	"cmp"
-	"fmt"
 	"path"
-	"strings"
 )
 
 // The paths of the rendered files, relative to deploy.
@@ -41,33 +38,4 @@ func Files() (map[string][]byte, error) {
 		}
 	}
 	return files, nil
-}
-
-// AlertTable is the index of alerts in docs/alerts.md. Each row links to the alert's section on that page.
-func AlertTable() string {
-	var b strings.Builder
-	b.WriteString("| Alert | Severity | Pending for |\n|---|---|---|\n")
-	for _, g := range alerts() {
-		for _, r := range g.Rules {
-			fmt.Fprintf(&b, "| [%s](#%s) | %s | %s |\n",
-				r.Alert, strings.ToLower(r.Alert), r.Labels["severity"], cmp.Or(r.For, "-"))
-		}
-	}
-	return b.String()
-}
-
-// RecordingTable is the list of recorded series in docs/alerts.md.
-func RecordingTable() string {
-	var b strings.Builder
-	b.WriteString("| Recorded series | Interval |\n|---|---|\n")
-	for _, g := range recordings() {
-		for _, r := range g.Rules {
-			every := g.Interval
-			if every == "" {
-				every = "default"
-			}
-			fmt.Fprintf(&b, "| `%s` | %s |\n", r.Record, every)
-		}
-	}
-	return b.String()
 }

@@ -1,6 +1,7 @@
 package monitoring
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"regexp"
@@ -23,7 +24,7 @@ func TestReferenceDocs(t *testing.T) {
 	intro, _, found := strings.Cut(string(have), marker)
 	require.True(t, found, "%s lacks the line %s", path, marker)
 
-	want := intro + marker + "\n## Alerts\n\n" + AlertTable() + runbook() + "\n## Recording rules\n\n" + RecordingTable()
+	want := intro + marker + "\n## Alerts\n\n" + alertTable() + runbook() + "\n## Recording rules\n\n" + recordingTable()
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 		return
@@ -49,4 +50,33 @@ func annotation(r Rule, name string) string {
 		return strings.ToUpper(labelTemplate.FindStringSubmatch(template)[1])
 	})
 	return manualPage.ReplaceAllString(text, "[$1]($1)")
+}
+
+// alertTable is the index of alerts in docs/alerts.md. Each row links to the alert's section on that page.
+func alertTable() string {
+	var b strings.Builder
+	b.WriteString("| Alert | Severity | Pending for |\n|---|---|---|\n")
+	for _, g := range alerts() {
+		for _, r := range g.Rules {
+			fmt.Fprintf(&b, "| [%s](#%s) | %s | %s |\n",
+				r.Alert, strings.ToLower(r.Alert), r.Labels["severity"], cmp.Or(r.For, "-"))
+		}
+	}
+	return b.String()
+}
+
+// recordingTable is the list of recorded series in docs/alerts.md.
+func recordingTable() string {
+	var b strings.Builder
+	b.WriteString("| Recorded series | Interval |\n|---|---|\n")
+	for _, g := range recordings() {
+		for _, r := range g.Rules {
+			every := g.Interval
+			if every == "" {
+				every = "default"
+			}
+			fmt.Fprintf(&b, "| `%s` | %s |\n", r.Record, every)
+		}
+	}
+	return b.String()
 }

@@ -81,6 +81,6 @@ func TestReusedAddressDoesNotInheritAUser(t *testing.T) {
 func TestLostSessionEventsClearOldUsers(t *testing.T) {
 	r, _, user := resumed(t, sockets())
 	require.Equal(t, "app", user(slow(4)))
-	r.SessionsLost()
+	r.SessionsLostOf(func(string) bool { return true })
 	require.Empty(t, user(slow(4)), "the address may have been somebody else's since")
 }

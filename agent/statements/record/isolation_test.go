@@ -127,6 +127,6 @@ func TestOneInstanceCannotEvictTheSessionsOfAnother(t *testing.T) {
 		r.Statement(&Statement{ID: "quiet", Slow: true, Connection: i})
 		require.Equal(t, "quiet", (<-s.C).User)
 	}
-	r.SessionsLost()
+	r.SessionsLostOf(func(string) bool { return true })
 	require.Zero(t, r.watched["noisy"].sessions+r.watched["quiet"].sessions)
 }

@@ -301,7 +301,7 @@ func TestUserIsNamedOnlyForTheLoginsAddress(t *testing.T) {
 	<-s.C
 	<-s.C
 	require.Equal(t, "root", user(local(8)))
-	r.SessionsLost()
+	r.SessionsLostOf(func(string) bool { return true })
 	require.Empty(t, user(local(8)), "nothing tells whose a local socket is now")
 	require.Equal(t, "app", user(slow(9)))
 	r.Session(&Session{ID: "db/pg-0/postgres", Kind: KindLogout, Connection: 9})

@@ -165,12 +165,9 @@ func has(origins map[string]Origin, id string) bool {
 	return ok
 }
 
-// SessionsLost must be called when login or logout events were lost. It forgets the users of connections
-// without a client address and of inherited connections, because these may now belong to a different
+// SessionsLostOf must be called for the instances whose login or logout events were lost. It forgets the users of
+// connections without a client address and of inherited connections, because these may now belong to a different
 // user.
-func (r *Recorder) SessionsLost() { r.SessionsLostOf(func(string) bool { return true }) }
-
-// SessionsLostOf is like SessionsLost for the instances that lost selects.
 func (r *Recorder) SessionsLostOf(lost func(id string) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

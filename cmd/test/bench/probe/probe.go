@@ -25,7 +25,7 @@ type statementProbe struct {
 func bestMode(ctx context.Context) (probe.Mode, error) {
 	var errs []error
 	for _, m := range []probe.Mode{probe.ModeFentry, probe.ModeTracepoint} {
-		s, err := probe.OpenStatements(m)
+		s, err := probe.OpenStatementsFor(m, probe.CapacityFor(0))
 		if err == nil {
 			err = errors.Join(s.Verify(ctx), s.Close())
 		}
@@ -44,7 +44,7 @@ func watched(s *dbserver.Server, p probe.Protocol) probe.Watched {
 
 // openProbe attaches the probe and numbers the texts that it tells of.
 func openProbe(ctx context.Context, mode probe.Mode, servers ...probe.Watched) (*statementProbe, error) {
-	s, err := probe.OpenStatements(mode)
+	s, err := probe.OpenStatementsFor(mode, probe.CapacityFor(0))
 	if err != nil {
 		return nil, err
 	}
