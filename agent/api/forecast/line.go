@@ -150,7 +150,7 @@ func medianSlope(parts [][]sample) line {
 		}
 	}
 
-	slope := median(slopes)
+	slope := Median(slopes)
 	outside := max(0, int((float64(len(slopes))-confidence*math.Sqrt(variance))/2))
 
 	return line{
@@ -186,7 +186,7 @@ func deviation(slope float64, parts [][]sample) float64 {
 			offsets[i] = s.value - slope*s.at
 		}
 
-		center := median(offsets)
+		center := Median(offsets)
 		for _, offset := range offsets {
 			sum += math.Abs(offset - center)
 		}

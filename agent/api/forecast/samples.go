@@ -50,8 +50,8 @@ func byValue(a, b sample) int {
 	return cmp.Compare(a.value, b.value)
 }
 
-// median sorts its argument.
-func median(values []float64) float64 {
+// Median sorts its argument, which must not be empty.
+func Median(values []float64) float64 {
 	slices.Sort(values)
 
 	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
@@ -82,7 +82,7 @@ func withoutDrift(all []sample) []float64 {
 		slopes[i] = slopeBetween(all[i], all[i+1])
 	}
 
-	drift := median(slopes)
+	drift := Median(slopes)
 
 	values := make([]float64, len(all))
 	for i, s := range all {
@@ -99,7 +99,7 @@ func noiseOf(values []float64) float64 {
 		changes[i] = math.Abs(values[i+1] - values[i])
 	}
 
-	return madToNoise * median(changes)
+	return madToNoise * Median(changes)
 }
 
 // jumpAt returns the change before values[i] that the neighbors on both sides confirm, so that a spike is no jump.

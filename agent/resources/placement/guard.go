@@ -13,6 +13,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/host"
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/numa"
 )
 
@@ -83,7 +84,7 @@ func (gd *guard) Guard(ctx context.Context) {
 	var attempts sync.WaitGroup
 	defer attempts.Wait()
 	var busy sync.Map
-	for pause(ctx, guardInterval) && gd.awaitPins(ctx) {
+	for sleep.For(ctx, guardInterval) && gd.awaitPins(ctx) {
 		for in, why := range gd.endangered(gd.placer.snapshots.Latest()) {
 			if _, running := busy.LoadOrStore(in.Cgroup.ID, true); running {
 				continue
@@ -92,7 +93,7 @@ func (gd *guard) Guard(ctx context.Context) {
 			attempts.Go(func() {
 				defer busy.Delete(in.Cgroup.ID)
 				gd.placer.giveWay(ctx, in, why)
-				pause(ctx, guardRetry)
+				sleep.For(ctx, guardRetry)
 			})
 		}
 	}
@@ -114,16 +115,6 @@ func (gd *guard) awaitPins(ctx context.Context) bool {
 			return false
 		case <-next:
 		}
-	}
-}
-
-// pause sleeps, and returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	certutil "k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/install/certs"
 )
 
@@ -229,8 +230,8 @@ func (c *Cluster) rotate(ctx context.Context, ids identities, pending *corev1.Se
 			}
 		}
 		c.printf("Waiting %v for all pods to trust the new CA", c.secretDelay)
-		if err := sleep(ctx, c.secretDelay); err != nil {
-			return err
+		if !sleep.For(ctx, c.secretDelay) {
+			return errInterrupted
 		}
 	}
 	for _, id := range ids {

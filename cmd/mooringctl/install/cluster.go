@@ -14,6 +14,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 )
 
 // Cluster is a connection to the cluster on which Mooring is installed or uninstalled.
@@ -118,15 +120,6 @@ func (c *Cluster) remove(ctx context.Context, o *object) error {
 	return c.apiError("delete "+describe(o), err)
 }
 
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return errInterrupted
-	case <-time.After(d):
-		return nil
-	}
-}
-
 // waitFor polls until pending returns an empty string. Any other string says what is still missing.
 func (c *Cluster) waitFor(ctx context.Context, deadline time.Time, pending func() (string, error)) error {
 	for printed := ""; ; {
@@ -141,8 +134,8 @@ func (c *Cluster) waitFor(ctx context.Context, deadline time.Time, pending func(
 			c.printf("Waiting for %s", missing)
 			printed = missing
 		}
-		if err := sleep(ctx, c.pollInterval); err != nil {
-			return err
+		if !sleep.For(ctx, c.pollInterval) {
+			return errInterrupted
 		}
 	}
 }

@@ -16,6 +16,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 )
 
 var nodeNames = []string{"node1", "node2"}
@@ -42,7 +44,7 @@ func startFakeNodes(t *testing.T, c client.Client) *fakeNodes {
 	n := &fakeNodes{client: c}
 	var running sync.WaitGroup
 	running.Go(func() {
-		for sleep(t.Context(), 100*time.Millisecond) == nil {
+		for sleep.For(t.Context(), 100*time.Millisecond) {
 			if err := n.sync(t.Context()); err != nil && testing.Verbose() {
 				t.Log("simulated nodes will retry:", err)
 			}

@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/cmd/test/kit/apiserver"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -36,7 +37,7 @@ func (sessionAgent) Watch(_ *agentpb.WatchRequest, stream grpc.ServerStreamingSe
 	status := &agentpb.StatusReply{ProtocolVersion: agentpb.Version, NodeName: "node1", Instances: []*agentpb.Instance{
 		{Id: "default/db-0/pg", Namespace: "default", Pod: "db-0"}, {Id: "shop/db-0/pg", Namespace: "shop", Pod: "db-0"},
 	}}
-	for stream.Send(status) == nil && sleep(stream.Context(), time.Second) == nil {
+	for stream.Send(status) == nil && sleep.For(stream.Context(), time.Second) {
 	}
 	return nil
 }

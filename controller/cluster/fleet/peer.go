@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 )
 
 const (
@@ -76,7 +77,7 @@ func (p *peer) clientFor(session uint64) (*services, error) {
 func (p *peer) run(ctx context.Context, wait time.Duration) {
 	defer close(p.done)
 	pause := p.fleet.pause
-	for sleep(ctx, wait) {
+	for sleep.For(ctx, wait) {
 		startedAt := time.Now()
 		h := &handshaker{files: p.fleet.files}
 		err := p.session(ctx, h)
@@ -93,17 +94,6 @@ func (p *peer) run(ctx context.Context, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.client = nil
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
 }
 
 // session opens one connection and receives statuses. It returns the error that ended the connection.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -111,7 +112,7 @@ func (c *canary) run(ctx context.Context) {
 			if _, running := active.LoadOrStore(e.UID, true); !running {
 				workers.Go(func() {
 					c.handle(ctx, e)
-					sleep(ctx, time.Second) // the cache can be behind the status that was just written
+					sleep.For(ctx, time.Second) // the cache can be behind the status that was just written
 					active.Delete(e.UID)
 					wake(nil)
 				})

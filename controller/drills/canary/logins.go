@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 )
 
 // connectTimeout is how long a test login waits for the server's next response.
@@ -32,7 +34,7 @@ func testLogins(ctx context.Context, connect connectFunc, l *ledger) {
 		select {
 		case <-ctx.Done():
 		case <-next.C:
-			sleep(ctx, max(started+loginInterval-l.now(), time.Duration(rest.Load())))
+			sleep.For(ctx, max(started+loginInterval-l.now(), time.Duration(rest.Load())))
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/operators"
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/api/faultspec"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
@@ -167,7 +168,7 @@ func (m *measurement) poll(ctx context.Context, step func(*v1alpha1.ChaosExperim
 		if done, err := step(e); done || err != nil {
 			return err
 		}
-		if !sleep(ctx, interval) {
+		if !sleep.For(ctx, interval) {
 			return ctx.Err()
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 )
@@ -74,7 +75,7 @@ func (o *observer) run(ctx context.Context) {
 				probers[pod] = prober{address, background(ctx, func(ctx context.Context) { o.probe(ctx, pod, address) })}
 			}
 		}
-		sleep(ctx, interval)
+		sleep.For(ctx, interval)
 	}
 	for _, p := range probers {
 		p.stop()
@@ -91,7 +92,7 @@ func (o *observer) followSentinel(ctx context.Context) {
 		if errors.Is(err, errDenied) {
 			return
 		}
-		sleep(ctx, loginInterval)
+		sleep.For(ctx, loginInterval)
 	}
 }
 
@@ -135,7 +136,7 @@ func (o *observer) probe(ctx context.Context, pod, address string) {
 			nextLogin = 0 // a refused connection costs the server nothing
 		}
 		o.history.failed(pod, o.ledger.now(), err)
-		sleep(ctx, max(probeInterval, nextLogin-o.ledger.now()))
+		sleep.For(ctx, max(probeInterval, nextLogin-o.ledger.now()))
 	}
 }
 
@@ -161,7 +162,7 @@ func (o *observer) probeSession(ctx context.Context, pod, address string) error 
 			return err
 		}
 		o.history.answered(pod, s.server(), span{sent, o.ledger.now()}, result, watermark)
-		sleep(ctx, probeInterval)
+		sleep.For(ctx, probeInterval)
 	}
 	return ctx.Err()
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
 
@@ -78,7 +79,7 @@ func (r *route) awaitPromotion(ctx context.Context, address string) (session, er
 		if err == nil {
 			return s, nil
 		}
-		if !errors.Is(err, errReplica) || time.Now().After(end) || !sleep(ctx, interval) {
+		if !errors.Is(err, errReplica) || time.Now().After(end) || !sleep.For(ctx, interval) {
 			s.close()
 			return nil, err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -110,7 +111,7 @@ func (r *run) abandon(ctx context.Context) {
 		if err == nil {
 			return
 		}
-		if errors.Is(err, errDenied) || !sleep(ctx, 5*time.Second) {
+		if errors.Is(err, errDenied) || !sleep.For(ctx, 5*time.Second) {
 			r.logLeftover(err)
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
@@ -46,7 +47,7 @@ func (r *run) report(ctx context.Context, status *v1alpha1.CanaryStatus, when fu
 		case !apierrors.IsConflict(err):
 			r.log.Warn("cannot write the canary status; retrying", "error", err)
 		}
-		if !sleep(ctx, delay) {
+		if !sleep.For(ctx, delay) {
 			return ctx.Err()
 		}
 	}

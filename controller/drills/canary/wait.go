@@ -4,17 +4,9 @@ import (
 	"context"
 	"errors"
 	"time"
-)
 
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
+	"github.com/mooring-dev/mooring/agent/system/sleep"
+)
 
 // background starts f. The returned function cancels f and waits for it, and can be called several times.
 func background(ctx context.Context, f func(context.Context)) (stop func()) {
@@ -54,7 +46,7 @@ func retry(ctx context.Context, timeout time.Duration, f func(context.Context) e
 			return err
 		case ctx.Err() != nil && previous != nil:
 			return previous // more informative than the timeout
-		case !sleep(ctx, 500*time.Millisecond):
+		case !sleep.For(ctx, 500*time.Millisecond):
 			return err
 		}
 		previous = err

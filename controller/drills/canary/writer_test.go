@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
@@ -64,7 +65,7 @@ func (s *simulation) connect(ctx context.Context, notify func(loginEvent)) (sess
 		return nil, s.brokenLogin(ctx)
 	}
 	for range 4 {
-		if !sleep(ctx, s.login/4) {
+		if !sleep.For(ctx, s.login/4) {
 			return nil, ctx.Err()
 		}
 		notify(serverSentData)

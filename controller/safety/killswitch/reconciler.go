@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -215,15 +216,19 @@ func (r *Reconciler) haltNodes(ctx context.Context) (left, silent []string, err 
 func AbortExperiments(ctx context.Context, c *kube.Client, all []v1alpha1.ChaosExperiment) (live []string) {
 	all = slices.DeleteFunc(all, func(e v1alpha1.ChaosExperiment) bool { return lifecycle.Finished(e.Status.Phase) })
 	errs := make([]error, len(all))
-	few := make(chan struct{}, maxConcurrentAborts)
+	few := semaphore.NewWeighted(maxConcurrentAborts)
 	kube.Parallelize(len(all), func(i int) {
-		few <- struct{}{}
-		defer func() { <-few }()
-		e := &all[i]
-		if e.Spec.Abort {
+		if all[i].Spec.Abort {
 			return
 		}
-		errs[i] = c.Abort(ctx, e)
+
+		errs[i] = few.Acquire(ctx, 1)
+		if errs[i] != nil {
+			return
+		}
+		defer few.Release(1)
+
+		errs[i] = c.Abort(ctx, &all[i])
 	})
 	for i := range all {
 		if apierrors.IsNotFound(errs[i]) {

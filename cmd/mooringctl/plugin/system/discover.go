@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -106,20 +106,18 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 	}
 	nodes := slices.Sorted(maps.Keys(byNode))
 	errs := make([]error, len(nodes))
-	var wg sync.WaitGroup
-	slots := make(chan struct{}, MaxConcurrentQueries)
+	var scans errgroup.Group
+	scans.SetLimit(MaxConcurrentQueries)
 	for i, node := range nodes {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-
+		scans.Go(func() error {
 			errs[i] = scanNode(ctx, c, s, agents[node], byNode[node])
 			if apierrors.IsForbidden(errs[i]) {
 				cancel() // the other queries would be forbidden too
 			}
+			return nil
 		})
 	}
-	wg.Wait()
+	_ = scans.Wait() // errs has the errors
 	if i := slices.IndexFunc(errs, apierrors.IsForbidden); i >= 0 {
 		if !askController(whole, c, s, pods) {
 			fmt.Fprintf(c.ErrOut, "%s: %v\n", fallback, errs[i])
