@@ -58,14 +58,3 @@ func isolationToPB(s *state.Isolation) *agentpb.Isolation {
 	}
 	return r
 }
-
-// isolationOutline returns the part of an instance's isolation whose changes are sent immediately.
-func isolationOutline(s *state.Isolation) (parts []any) {
-	if s == nil {
-		return nil
-	}
-	for _, l := range s.Limits {
-		parts = append(parts, l.Name, l.PerSecond, l.Applied)
-	}
-	return append(parts, s.Grade, s.Unenforced, s.Neighbors, s.Capped)
-}

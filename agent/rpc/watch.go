@@ -2,13 +2,13 @@ package rpc
 
 import (
 	"fmt"
-	"hash/maphash"
 	"slices"
 	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/outline"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 )
@@ -60,75 +60,12 @@ type pace struct {
 // due reports whether to send snap, because the interval has passed or the outline has changed. It
 // tolerates a tick that is early by 5% of the interval. Otherwise every second tick could be skipped.
 func (p *pace) due(snap *state.Snapshot, interval time.Duration, now time.Time) bool {
-	is := outline(snap)
+	is := outline.Of(SnapshotToPB(brief(snap))).Urgent
 	if !p.sent.IsZero() && is == p.was && now.Sub(p.sent) < interval-interval/20 {
 		return false
 	}
 	p.sent, p.was = now, is
 	return true
-}
-
-var outlineSeed = maphash.MakeSeed()
-
-// outline hashes the fields whose changes are sent immediately: the instances with their
-// declarations and limits, the faults, and the node's capabilities. It omits measurements and the exact
-// number of hits. TestEveryFieldChangesTheOutline lists the omitted fields.
-func outline(s *state.Snapshot) uint64 {
-	var h maphash.Hash
-	h.SetSeed(outlineSeed)
-	fmt.Fprintf(&h, "%q %q %q %q %q\n", s.PolicyDigest, s.IsolationPool, s.LimitsWriter, s.Journal, s.Unresolved)
-	for i := range s.Instances {
-		in := &s.Instances[i]
-		r := &in.Resources // a resize waits until it reads these values back
-		maphash.WriteComparable(&h, [...]string{
-			in.ID, in.PodUID, in.ContainerID, string(in.Engine), in.Cgroup.Shared, in.PlacementErr, in.Cores, in.CoresErr,
-			r.CPUs, r.MemoryNodes, in.CacheProblem,
-		})
-		maphash.WriteComparable(&h, [...]int64{int64(in.Cgroup.ID), r.CPUMillicores, r.UsableMillicores, r.MemoryLimitBytes})
-		maphash.WriteComparable(&h, in.Err != "")
-		if a := in.Autoscale; a != nil { // only growth is urgent
-			maphash.WriteComparable(&h, [...]int64{max(a.CPU.Wanted, r.CPUMillicores), max(a.Memory.Wanted, r.MemoryLimitBytes)})
-		}
-		if a := in.Active; a != nil { // admission counts copies and voters
-			fmt.Fprintf(&h, " copy %q %t %d", a.Copy, a.Votes != nil && *a.Votes, a.Voters)
-			outlineDurability(&h, a.Durability)
-		}
-		maphash.WriteComparable(&h, in.BackupRunning)
-		if c := in.Configured; c != nil {
-			maphash.WriteComparable(&h, c.Role)
-			if c.Needed != nil {
-				maphash.WriteComparable(&h, *c.Needed)
-			}
-		}
-		if in.Placement != nil {
-			fmt.Fprintf(&h, " node %v", in.Placement.Nodes())
-		}
-		if in.Isolation != nil {
-			fmt.Fprint(&h, isolationOutline(in.Isolation))
-		}
-		if in.Declared != nil {
-			maphash.WriteComparable(&h, *in.Declared)
-		}
-	}
-	for i := range s.Faults {
-		f := &s.Faults[i]
-		fmt.Fprintf(&h, "%q %q %q %q %t %t %q\n", f.UID, f.Phase, f.Reason, f.Err, f.Hits > 0, f.Verified, f.Residue)
-	}
-	for _, c := range s.Capabilities {
-		fmt.Fprintf(&h, "%q %t %q\n", c.Name, c.OK, c.Detail)
-	}
-	return h.Sum64()
-}
-
-// outlineDurability omits the position, which changes with every commit.
-func outlineDurability(h *maphash.Hash, d *state.Durability) {
-	if d == nil {
-		return
-	}
-	fmt.Fprintf(h, " needs %d %q %t %t", d.Needed, d.Rule, d.Listed, d.Acknowledges)
-	for _, s := range d.Standbys {
-		maphash.WriteComparable(h, s)
-	}
 }
 
 // brief returns a copy of a snapshot without the statement and collector statistics.

@@ -33,7 +33,7 @@ func TestOnlyListedFilesReadActiveProbes(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t, []string{
-		"../cluster/fleet/fingerprint.go", "../cluster/inventory/probes.go", "../policy/probes.go", "../policy/health.go",
+		"../cluster/inventory/probes.go", "../policy/probes.go", "../policy/health.go",
 		"../cluster/inventory/copies.go", "../cluster/inventory/inventory.go",
 		"../answers/inspect/cluster_checks.go", "../answers/inspect/instance_checks.go", // these only report
 		"../answers/diagnosis/database.go", // this only shows the lag

@@ -317,17 +317,3 @@ func TestManyAgentsCostLittle(t *testing.T) {
 	f.Close()
 	require.Eventually(t, func() bool { return runtime.NumGoroutine() <= before+2 }, eventually, 10*time.Millisecond)
 }
-
-func TestFaultChangesTheFingerprintOnlyOfUnhealthyInstances(t *testing.T) {
-	for _, up := range []bool{true, false} {
-		r := &agentpb.StatusReply{
-			Instances: []*agentpb.Instance{{Id: "db", Active: &agentpb.Active{Up: &up}}},
-			Faults:    []*agentpb.Fault{{Uid: "f", Instance: "db", Phase: "active"}},
-		}
-		node, faults := fingerprint(r)
-		r.Faults[0].Phase = "ended"
-		nodeAfter, faultsAfter := fingerprint(r)
-		require.NotEqual(t, faults, faultsAfter)
-		require.Equal(t, up, node == nodeAfter)
-	}
-}

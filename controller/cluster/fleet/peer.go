@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/outline"
 	"github.com/mooring-dev/mooring/agent/system/sleep"
 )
 
@@ -41,10 +42,10 @@ type peer struct {
 
 	mu sync.Mutex
 	// client is nil until the session's first status has confirmed the agent's identity.
-	client               *services
-	last                 Status
-	nodeHash, faultsHash uint64
-	fail                 *Error
+	client  *services
+	last    Status
+	outline outline.Outline
+	fail    *Error
 }
 
 // status returns the last status of the session, or why there is none.
@@ -175,12 +176,15 @@ func (p *peer) recordStatus(client *services, session uint64, r *agentpb.StatusR
 	s := Status{Reply: r, At: time.Now(), Session: session}
 	s.Ahead = clockOffset(r, s.At, was.Ahead)
 	shift(r, -s.Ahead)
-	nodeHash, faults := fingerprint(r)
+	is := outline.Of(r)
 	p.mu.Lock()
 	first := p.client == nil
-	changed := first || nodeHash != p.nodeHash || s.Ahead != was.Ahead || p.last.NodeSilent
-	faultsChanged := faults != p.faultsHash
-	p.client, p.last, p.nodeHash, p.faultsHash, p.fail = client, s, nodeHash, faults, nil
+	changed := first || is.Node != p.outline.Node || s.Ahead != was.Ahead || p.last.NodeSilent
+	faultsChanged := is.Faults != p.outline.Faults
+	p.client = client
+	p.last = s
+	p.outline = is
+	p.fail = nil
 	p.mu.Unlock()
 	p.fleet.markSeen(p.node, s.At)
 	p.fleet.updateRoster(p.node, s, changed)
