@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"fmt"
 	"net"
 	"slices"
 	"testing"
@@ -41,25 +42,39 @@ func twoTenantsThrottledFor(t *testing.T, length time.Duration) *rpc.Server {
 
 func TestDiagnoseRevealsNothingOfOtherNamespaces(t *testing.T) {
 	s := twoTenants(t)
-	for _, counters := range []bool{false, true} {
-		reply, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{Namespace: "shop", Pod: "orders-0", Counters: counters})
-		require.NoError(t, err)
-		require.Contains(t, reply.String(), "shop/orders-0/pg")
-		require.NotContains(t, reply.String(), "payroll")
-		if !counters {
-			require.Contains(t, reply.String(), "another pod on the node competes for the CPU")
-			require.InDelta(t, 100, reply.Digests[0].CallsPerSecond, 0.01)
-			require.Len(t, reply.Steps, 30)
-		}
-		for _, r := range []*agentpb.DiagnoseRequest{
-			{}, {Namespace: "shop", Pod: "missing"}, {Namespace: "shop", Pod: "orders-0", Instance: "payroll/orders-0/pg"},
+	ctx := t.Context()
+
+	for name, ask := range map[string]func(*agentpb.PodWindow) (fmt.Stringer, error){
+		"Diagnose": func(w *agentpb.PodWindow) (fmt.Stringer, error) { return s.Diagnose(ctx, w.DiagnoseRequest()) },
+		"PodCounters": func(w *agentpb.PodWindow) (fmt.Stringer, error) {
+			return s.PodCounters(ctx, &agentpb.PodCountersRequest{Window: w})
+		},
+		"ListIncidents": func(w *agentpb.PodWindow) (fmt.Stringer, error) {
+			return s.ListIncidents(ctx, &agentpb.ListIncidentsRequest{Window: w})
+		},
+		"ReadTimeline": func(w *agentpb.PodWindow) (fmt.Stringer, error) {
+			return s.ReadTimeline(ctx, &agentpb.TimelineRequest{Window: w, Parts: 2, Statements: true})
+		},
+	} {
+		reply, err := ask(&agentpb.PodWindow{Namespace: "shop", Pod: "orders-0"})
+		require.NoError(t, err, name)
+		require.NotContains(t, reply.String(), "payroll", name)
+
+		for _, w := range []*agentpb.PodWindow{
+			nil, {Namespace: "shop", Pod: "missing"}, {Namespace: "shop", Pod: "orders-0", Instance: "payroll/orders-0/pg"},
 		} {
-			r.Counters = counters
-			_, err := s.Diagnose(t.Context(), r)
-			require.Error(t, err)
-			require.NotContains(t, err.Error(), "payroll")
+			_, err := ask(w)
+			require.Error(t, err, name)
+			require.NotContains(t, err.Error(), "payroll", name)
 		}
 	}
+
+	reply, err := s.Diagnose(ctx, &agentpb.DiagnoseRequest{Namespace: "shop", Pod: "orders-0"})
+	require.NoError(t, err)
+	require.Contains(t, reply.String(), "shop/orders-0/pg")
+	require.Contains(t, reply.String(), "another pod on the node competes for the CPU")
+	require.InDelta(t, 100, reply.Digests[0].CallsPerSecond, 0.01)
+	require.Len(t, reply.Steps, 30)
 }
 
 func TestDiagnoseLooksBack(t *testing.T) {
@@ -117,11 +132,11 @@ func TestAdviceIsWordedForTheCaller(t *testing.T) {
 }
 
 func TestCountersOfAPastWindow(t *testing.T) {
-	reply, err := twoTenants(t).Diagnose(t.Context(), &agentpb.DiagnoseRequest{
-		Namespace: "shop", Pod: "orders-0", Counters: true, Until: timestamppb.New(diagnosisStart.Add(10 * time.Minute)),
-	})
+	reply, err := twoTenants(t).PodCounters(t.Context(), &agentpb.PodCountersRequest{Window: &agentpb.PodWindow{
+		Namespace: "shop", Pod: "orders-0", Until: timestamppb.New(diagnosisStart.Add(10 * time.Minute)),
+	}})
 	require.NoError(t, err)
-	require.EqualValues(t, 300, reply.Counters.Time.Seconds-reply.CountersBefore.Time.Seconds)
+	require.EqualValues(t, 300, reply.Counters.Time.Seconds-reply.Before.Time.Seconds)
 	require.EqualValues(t, 30000, reply.Counters.Instances[0].Digests[0].Counts.Calls)
 }
 
@@ -138,12 +153,13 @@ func TestLiveCountersComeWithAnEarlierReading(t *testing.T) {
 			continue
 		}
 
-		reply, err := s.Diagnose(t.Context(), &agentpb.DiagnoseRequest{Namespace: "shop", Pod: "orders-0", Counters: true, Detail: true})
+		window := &agentpb.PodWindow{Namespace: "shop", Pod: "orders-0"}
+		reply, err := s.PodCounters(t.Context(), &agentpb.PodCountersRequest{Window: window, Earlier: true})
 		require.NoError(t, err)
-		require.InDelta(t, 8, reply.Counters.Time.Seconds-reply.CountersBefore.Time.Seconds, 5)
-		require.NotRegexp(t, `SELECT|select \?`, reply.CountersBefore.String())
+		require.InDelta(t, 8, reply.Counters.Time.Seconds-reply.Before.Time.Seconds, 5)
+		require.NotRegexp(t, `SELECT|select \?`, reply.Before.String())
 
-		frame := screen.Build(screen.Samples(reply.CountersBefore), screen.Samples(reply.Counters), 1, "load")
+		frame := screen.Build(screen.Samples(reply.Before), screen.Samples(reply.Counters), 1, "load")
 		require.InDelta(t, 100, frame.Digests[0].Calls, 1e-6)
 		require.Contains(t, frame.Digests[0].Text, "SELECT")
 		require.Len(t, frame.Running, 1)

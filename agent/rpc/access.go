@@ -21,12 +21,22 @@ var controllerMethods = map[string]bool{
 	agentpb.Agent_Capabilities_FullMethodName: true,
 	agentpb.Agent_Reach_FullMethodName:        true,
 	agentpb.Agent_Metrics_FullMethodName:      true, // without texts, users and clients
+	// These serve the controller's own decisions.
+	agentpb.Agent_Baseline_FullMethodName:         true,
+	agentpb.Agent_CheckCrashLoss_FullMethodName:   true,
+	agentpb.Agent_CheckPersistence_FullMethodName: true,
+	agentpb.Agent_FindBackup_FullMethodName:       true,
+	agentpb.Agent_ReadStores_FullMethodName:       true,
+	agentpb.Agent_WatchPromotion_FullMethodName:   true,
 	// This also requires the epoch.
 	agentpb.Shards_SetComparisons_FullMethodName: true,
 	// These return statement text, users and clients. The controller passes them only to authorized users.
 	agentpb.Agent_Diagnose_FullMethodName:              true,
 	agentpb.Agent_History_FullMethodName:               true,
 	agentpb.Agent_IndexWorkload_FullMethodName:         true,
+	agentpb.Agent_ListIncidents_FullMethodName:         true,
+	agentpb.Agent_PodCounters_FullMethodName:           true,
+	agentpb.Agent_ReadTimeline_FullMethodName:          true,
 	agentpb.Agent_Sessions_FullMethodName:              true,
 	agentpb.Plans_QueryPlan_FullMethodName:             true,
 	agentpb.StoredRecords_SearchRecords_FullMethodName: true,

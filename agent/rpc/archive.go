@@ -116,7 +116,7 @@ func noHistory(q history.Query) error {
 	return fmt.Errorf("the agent has no history of %q in this period: choose another time or a longer window", q.Name)
 }
 
-func (a *Components) incidentsReply(ctx context.Context, q history.Query) *agentpb.DiagnoseReply {
+func (a *Components) incidentsReply(ctx context.Context, q history.Query) *agentpb.Incidents {
 	all, err := a.Archive.Incidents(ctx, q)
 	all = incidents.WithoutEffects(all)
 	r := &agentpb.Incidents{}
@@ -142,11 +142,11 @@ func (a *Components) incidentsReply(ctx context.Context, q history.Query) *agent
 		in.Reword(q.Identity, usesKubectl(ctx))
 		r.Items = append(r.Items, &agentpb.Incident{Finding: in.Message(), Blocking: blockingToPB(in.Blocking)})
 	}
-	return &agentpb.DiagnoseReply{Incidents: r}
+	return r
 }
 
 // storedCountersReply presents a period as two readings of counters, so that top shows it like a live interval.
-func (a *Components) storedCountersReply(ctx context.Context, q history.Query) (*agentpb.DiagnoseReply, error) {
+func (a *Components) storedCountersReply(ctx context.Context, q history.Query) (*agentpb.PodCountersReply, error) {
 	p, err := a.Archive.Read(ctx, q)
 	sum := trend.Merge(slices.DeleteFunc(p.Points, func(s trend.Summary) bool { return !s.End().After(p.From) }), storedDigests)
 	if err != nil || sum.Length == 0 {
@@ -177,7 +177,7 @@ func (a *Components) storedCountersReply(ctx context.Context, q history.Query) (
 	reading := func(s trend.Sample, at time.Time) *agentpb.CountersReply {
 		return &agentpb.CountersReply{Time: timeToPB(at), Instances: []*agentpb.Counters{sampleToPB(s, DefaultTextBytes)}}
 	}
-	return &agentpb.DiagnoseReply{CountersBefore: reading(before, sum.Start), Counters: reading(after, sum.End())}, nil
+	return &agentpb.PodCountersReply{Before: reading(before, sum.Start), Counters: reading(after, sum.End())}, nil
 }
 
 // histogramAt returns a histogram whose quantiles are within 0.3% of d.

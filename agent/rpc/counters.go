@@ -102,8 +102,8 @@ func withoutOwnDigests(s trend.Sample, in *state.InstanceStatus) trend.Sample {
 }
 
 // liveCountersReply adds an earlier reading if that is requested and known, so that top need not wait for a second one.
-func (a *Components) liveCountersReply(snap *state.Snapshot, in *state.InstanceStatus, withEarlier bool) *agentpb.DiagnoseReply {
-	reply := &agentpb.DiagnoseReply{Counters: CountersToPB(snap, in.ID, DefaultTextBytes)}
+func (a *Components) liveCountersReply(snap *state.Snapshot, in *state.InstanceStatus, withEarlier bool) *agentpb.PodCountersReply {
+	reply := &agentpb.PodCountersReply{Counters: CountersToPB(snap, in.ID, DefaultTextBytes)}
 	if !withEarlier {
 		return reply
 	}
@@ -115,7 +115,7 @@ func (a *Components) liveCountersReply(snap *state.Snapshot, in *state.InstanceS
 
 	// It needs no texts, and the policy may have hidden them since.
 	earlier.Running = nil
-	reply.CountersBefore = &agentpb.CountersReply{
+	reply.Before = &agentpb.CountersReply{
 		Time:      timeToPB(earlier.Time),
 		Probe:     &agentpb.Probe{Lost: earlier.Lost.ByReason()},
 		Instances: []*agentpb.Counters{sampleToPB(withoutOwnDigests(earlier, in), 0)},

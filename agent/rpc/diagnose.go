@@ -1,14 +1,12 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"google.golang.org/grpc/peer"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
@@ -18,7 +16,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
-	"github.com/mooring-dev/mooring/agent/storage/excerpt"
 	"github.com/mooring-dev/mooring/agent/storage/history"
 )
 
@@ -27,78 +24,21 @@ const diagnosedDigests, diagnosedSteps = 5, 360
 
 // Diagnose implements agentpb.AgentServer.
 func (s *Server) Diagnose(ctx context.Context, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
-	snap, err := s.snapshot()
-	if past := r.Until != nil || r.GetIncidents(); past && s.Agent.Snapshots.Latest() != nil {
-		snap = s.Agent.Snapshots.Latest() // its age does not matter
-	} else if err != nil {
-		return nil, err
-	}
-
-	diagnose := func(ctx context.Context) (*agentpb.DiagnoseReply, error) {
-		reply, err := s.Agent.diagnose(ctx, snap, r)
-		if err != nil {
-			return nil, StatusOf(err)
-		}
-		return reply, nil
-	}
-	if !usesKubectl(ctx) {
-		return diagnose(ctx)
-	}
-
-	request, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
-	if err != nil {
-		return nil, StatusOf(reject.Invalid(err))
-	}
-
-	// Other users may wait for the reply. Reading the history has its own timeout.
-	key := diagnosisKey{snapshot: snap.Time.UnixNano(), request: string(request)}
-	return s.diagnoses.do(key, func() (*agentpb.DiagnoseReply, error) { return diagnose(context.WithoutCancel(ctx)) })
+	return answer(ctx, s, r, r.Until != nil, s.Agent.diagnose)
 }
 
 func (a *Components) diagnose(ctx context.Context, snap *state.Snapshot, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
-	notBefore := TimeOf(r.GetNotBefore())
-	x, found := a.Archive.Find(selectedBy(ctx, r))
-	in, _ := snap.Find(x.ID) // its error lists the instances of all namespaces
-	switch live := r.GetCounters() && r.Until == nil; {
-	case live && found && in != nil:
-		return a.liveCountersReply(snap, in, r.GetDetail()), nil
-	case live:
-		return nil, reject.Refused(fmt.Errorf("the agent finds no database server in pod %q", r.GetPod()))
-	case !found:
-		return nil, reject.Refused(fmt.Errorf(
-			"the agent has no history of pod %q; it starts %v after a database server is found there", r.GetPod(), trend.Step))
-	case r.GetNoText() && in == nil:
-		a.Archive.HideTexts(x)
-		x.NoText = true
-	}
-	x.Owner.Kubelet = x.Owner.Kubelet || x.Owner.Policy != "" // advise a resize with kubectl, not on the node
-	q := history.Query{Identity: x, To: snap.Time, NotBefore: notBefore}
-	if r.Until != nil && r.GetUntil().AsTime().Before(q.To) {
-		q.To, q.Past = r.GetUntil().AsTime(), true
-	}
-	since := cmp.Or(r.GetSince().AsDuration(), explain.DefaultSince)
-	if err := checkSince(since); err != nil {
+	q, err := a.queryOf(ctx, snap, r.Window())
+	if err != nil {
 		return nil, err
 	}
+
 	digests := diagnosedDigests
 	if r.GetAllDigests() {
 		digests = storedDigests
 	}
-	q.From = q.To.Add(-since)
-	switch {
-	case r.GetIncidents():
-		q.NoText = q.NoText || r.GetDetail() // the web UI polls for the titles, which need none of the large files of texts
-		return a.incidentsReply(ctx, q), nil
-	case r.Timeline != nil:
-		q.StepsOnly = true
-		p, err := a.Archive.Read(ctx, q)
-		t := excerpt.Timeline(p.History, q.From, q.To, r.GetTimeline(), stepToPB)
-		t.Incomplete = err != nil
-		return &agentpb.DiagnoseReply{Timeline: t}, nil
-	case r.GetCounters():
-		q.StepsOnly = true
-		return a.storedCountersReply(ctx, q)
-	case r.GetLoadOnly():
+
+	if r.GetLoadOnly() {
 		q.StepsOnly = true
 		p, err := a.Archive.Read(ctx, q)
 		if err != nil && len(p.Points) == 0 { // otherwise the missing steps show as a gap
@@ -110,7 +50,7 @@ func (a *Components) diagnose(ctx context.Context, snap *state.Snapshot, r *agen
 		}
 		return diagnoseReply(p.History, page, digests), nil
 	}
-	a.Usage.WatchPeers(x.ID)
+	a.Usage.WatchPeers(q.ID)
 	page, h, err := a.ExplainPeriod(ctx, q, explain.Page.WithAnonymousNeighbors)
 	if err != nil {
 		return nil, err

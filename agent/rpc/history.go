@@ -14,7 +14,6 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
-	"github.com/mooring-dev/mooring/agent/database/tikv"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/reject"
@@ -32,26 +31,8 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 	// An instance that no longer exists, for example after a pod kill, still has a history under its ID.
 	if snap, err := s.briefSnapshot(); err == nil {
 		if in, err := snap.Find(id); err == nil {
-			if r.GetStores() {
-				return &agentpb.HistoryReply{Stores: tikv.Read(ctx, s.Agent.Dialer, &in.Instance)}, nil
-			}
-			if r.GetPersistence() {
-				return &agentpb.HistoryReply{Persistence: s.Agent.persistence(&in.Instance)}, nil
-			}
-			if r.GetCrashLoss() != nil && in.Engine.Catalog() != "" {
-				return &agentpb.HistoryReply{CrashLoss: s.Agent.crashLoss(ctx, in, r.GetCrashLoss())}, nil
-			}
-			if r.GetBackup() {
-				return &agentpb.HistoryReply{Backup: sanitizeUTF8(s.Agent.Resizes.FindBackup(ctx, &in.Instance))}, nil
-			}
 			id, probe = in.ID, in.Active
 		}
-	}
-	if r.GetBaseline() {
-		return s.Agent.bequest(ctx, id, until)
-	}
-	if d := r.GetWatchPromotion(); d != nil {
-		s.Agent.Probes.Prober().WatchPromotion(id, d.AsDuration())
 	}
 	if !r.GetWorkload() { // a comparison reads many instances, and not their peer traffic
 		s.Agent.Usage.WatchPeers(id)
@@ -75,6 +56,16 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 	}
 	reply.Probe = activeToPB(probe)
 	return reply, nil
+}
+
+// WatchPromotion implements agentpb.AgentServer.
+func (s *Server) WatchPromotion(_ context.Context, r *agentpb.WatchPromotionRequest) (*agentpb.WatchPromotionReply, error) {
+	id := s.Agent.Snapshots.ResolveID(r.GetInstance())
+
+	s.Agent.Probes.Prober().WatchPromotion(id, r.GetDuration().AsDuration())
+	s.Agent.Usage.WatchPeers(id)
+	s.Agent.Lanes.Watch(id, time.Now())
+	return &agentpb.WatchPromotionReply{}, nil
 }
 
 // comparedPeriod returns the steps that a diagnosis of the same period has, and their edges.
@@ -239,13 +230,4 @@ func (a *Components) removeOwnRequests(id string, steps []*agentpb.HistoryStep) 
 		s.Calls -= min(s.Calls, a.Resizes.OwnRequests(id, start, start.Add(s.GetLength().AsDuration())))
 		s.Errors = min(s.Errors, s.Calls)
 	}
-}
-
-// persistence reports whether a server would load its data again after a restart.
-func (a *Components) persistence(in *state.Instance) *agentpb.Persistence {
-	err := a.serverFiles().CheckPersistence(in)
-	if err != nil {
-		return &agentpb.Persistence{Doubt: sanitizeUTF8(err.Error())}
-	}
-	return &agentpb.Persistence{}
 }

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -35,26 +36,31 @@ func (s shardsServer) SetComparisons(
 	return &agentpb.SetComparisonsReply{}, nil
 }
 
-// bequest returns the baseline of a server that was replaced at the given time. It takes an ID or a key.
-func (a *Components) bequest(ctx context.Context, id string, replaced time.Time) (*agentpb.HistoryReply, error) {
-	x, found := a.Archive.Find(func(x trendbook.Identity) bool { return x.ID == id || x.Key == id })
+// Baseline implements agentpb.AgentServer.
+func (s *Server) Baseline(ctx context.Context, r *agentpb.BaselineRequest) (*agentpb.BaselineReply, error) {
+	if r.GetUntil() == nil {
+		return nil, StatusOf(reject.Invalid(errors.New("the request for a baseline has no time")))
+	}
+
+	id := s.Agent.Snapshots.ResolveID(r.GetInstance())
+	x, found := s.Agent.Archive.Find(func(x trendbook.Identity) bool { return x.ID == id || x.Key == id })
 	if !found {
 		return nil, StatusOf(reject.Refused(fmt.Errorf("%w of %q", trendbook.ErrUnknown, id)))
 	}
 
-	h, err := a.Archive.Latest(ctx, x)
+	h, err := s.Agent.Archive.Latest(ctx, x)
 	if err != nil {
 		return nil, StatusOf(reject.Refused(err))
 	}
 
-	data, err := h.Bequest(replaced).Encode()
+	data, err := h.Bequest(r.GetUntil().AsTime()).Encode()
 	if err != nil {
 		return nil, StatusOf(err)
 	}
-	return &agentpb.HistoryReply{Instance: sanitizeUTF8(h.ID), Baseline: data}, nil
+	return &agentpb.BaselineReply{Baseline: data}, nil
 }
 
-// inherit gives a new primary or a moved server the result of bequest, which may be empty.
+// inherit gives a new primary or a moved server the result of Baseline, which may be empty.
 func (a *Components) inherit(id string, bequest []byte) error {
 	if len(bequest) == 0 {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 )
@@ -13,8 +14,8 @@ import (
 func TestOnlyEqualRequestsForOneSnapshotShareADiagnosis(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var shared sharedDiagnoses
-		diagnose := func(snapshot int64, request string) *agentpb.DiagnoseReply {
-			reply, err := shared.do(diagnosisKey{snapshot, request}, func() (*agentpb.DiagnoseReply, error) {
+		diagnose := func(snapshot int64, request string) proto.Message {
+			reply, err := shared.do(diagnosisKey{snapshot, request}, func() (proto.Message, error) {
 				return &agentpb.DiagnoseReply{}, nil
 			})
 			require.NoError(t, err)

@@ -40,6 +40,8 @@ func (s *requestSlots) of(request any) *semaphore.Weighted {
 	switch r := request.(type) {
 	case *agentpb.ApplyRequest, *agentpb.StatusRequest, *agentpb.ReachRequest, *agentpb.SetComparisonsRequest:
 		return nil // leases, emergency stops and failure detection must not wait for users
+	case *agentpb.InstanceRequest, *agentpb.CrashLossRequest, *agentpb.BaselineRequest, *agentpb.WatchPromotionRequest:
+		return nil // the controller's decisions wait for them
 	case *agentpb.InspectRequest, *agentpb.IndexWorkloadRequest, *agentpb.QueryPlanRequest:
 		return nil // they wait for work that has its own limits, and copy its result
 	case *agentpb.HistoryRequest:
@@ -47,12 +49,12 @@ func (s *requestSlots) of(request any) *semaphore.Weighted {
 			return nil // it is a guard's, and reads only memory
 		}
 		return s.periods
-	case *agentpb.DiagnoseRequest:
-		if r.GetCounters() && r.Until == nil {
+	case *agentpb.PodCountersRequest:
+		if r.GetWindow().GetUntil() == nil {
 			return s.copies
 		}
 		return s.periods
-	case *agentpb.ExplainRequest:
+	case *agentpb.ExplainRequest, *agentpb.DiagnoseRequest, *agentpb.ListIncidentsRequest, *agentpb.TimelineRequest:
 		return s.periods
 	case *agentpb.SearchRecordsRequest:
 		return s.searches

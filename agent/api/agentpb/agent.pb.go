@@ -10996,16 +10996,11 @@ type DiagnoseRequest struct {
 	// The window has the length since and ends at until. The defaults are five minutes and now.
 	Since *durationpb.Duration   `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`
 	Until *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
-	// counters requests the current counters instead of a diagnosis.
-	Counters bool `protobuf:"varint,6,opt,name=counters,proto3" json:"counters,omitempty"`
-	// incidents requests the incidents of the window instead of a diagnosis.
-	Incidents bool `protobuf:"varint,7,opt,name=incidents,proto3" json:"incidents,omitempty"`
 	// not_before is when the namespace was created. Earlier history is not returned.
 	NotBefore *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
 	// no_text is true if the pod's policy hides statement texts. It applies to an instance that is not running.
 	NoText bool `protobuf:"varint,9,opt,name=no_text,json=noText,proto3" json:"no_text,omitempty"`
-	// detail requests more digests with their whole texts, and the fields that only the web UI shows. With the current
-	// counters, it requests a reading from a few seconds earlier.
+	// detail requests more digests with their whole texts, and the fields that only the web UI shows.
 	Detail bool `protobuf:"varint,120,opt,name=detail,proto3" json:"detail,omitempty"`
 	// digest restricts the steps and digests of a detailed reply to one statement.
 	Digest string `protobuf:"bytes,121,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -11013,7 +11008,9 @@ type DiagnoseRequest struct {
 	AllDigests bool `protobuf:"varint,122,opt,name=all_digests,json=allDigests,proto3" json:"all_digests,omitempty"`
 	// load_only omits the findings, which are the most expensive part of the reply.
 	LoadOnly bool `protobuf:"varint,123,opt,name=load_only,json=loadOnly,proto3" json:"load_only,omitempty"`
-	// timeline requests DiagnoseReply.timeline instead of a diagnosis.
+	// Only v0.9.0 sends or needs the following fields, in place of the methods PodCounters, ListIncidents and ReadTimeline.
+	Counters      bool             `protobuf:"varint,6,opt,name=counters,proto3" json:"counters,omitempty"`
+	Incidents     bool             `protobuf:"varint,7,opt,name=incidents,proto3" json:"incidents,omitempty"`
 	Timeline      *TimelineRequest `protobuf:"bytes,180,opt,name=timeline,proto3" json:"timeline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -11084,20 +11081,6 @@ func (x *DiagnoseRequest) GetUntil() *timestamppb.Timestamp {
 	return nil
 }
 
-func (x *DiagnoseRequest) GetCounters() bool {
-	if x != nil {
-		return x.Counters
-	}
-	return false
-}
-
-func (x *DiagnoseRequest) GetIncidents() bool {
-	if x != nil {
-		return x.Incidents
-	}
-	return false
-}
-
 func (x *DiagnoseRequest) GetNotBefore() *timestamppb.Timestamp {
 	if x != nil {
 		return x.NotBefore
@@ -11140,6 +11123,20 @@ func (x *DiagnoseRequest) GetLoadOnly() bool {
 	return false
 }
 
+func (x *DiagnoseRequest) GetCounters() bool {
+	if x != nil {
+		return x.Counters
+	}
+	return false
+}
+
+func (x *DiagnoseRequest) GetIncidents() bool {
+	if x != nil {
+		return x.Incidents
+	}
+	return false
+}
+
 func (x *DiagnoseRequest) GetTimeline() *TimelineRequest {
 	if x != nil {
 		return x.Timeline
@@ -11154,7 +11151,8 @@ type TimelineRequest struct {
 	// at a change of the role.
 	Parts uint32 `protobuf:"varint,1,opt,name=parts,proto3" json:"parts,omitempty"`
 	// statements requests the statements and clients of each step.
-	Statements    bool `protobuf:"varint,2,opt,name=statements,proto3" json:"statements,omitempty"`
+	Statements    bool       `protobuf:"varint,2,opt,name=statements,proto3" json:"statements,omitempty"`
+	Window        *PodWindow `protobuf:"bytes,3,opt,name=window,proto3" json:"window,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11201,6 +11199,13 @@ func (x *TimelineRequest) GetStatements() bool {
 		return x.Statements
 	}
 	return false
+}
+
+func (x *TimelineRequest) GetWindow() *PodWindow {
+	if x != nil {
+		return x.Window
+	}
+	return nil
 }
 
 // Timeline is what an instance did in a period. Each step has its detail.
@@ -11546,9 +11551,10 @@ type DiagnoseReply struct {
 	// steps cover the window.
 	Steps []*HistoryStep `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
 	// digests are those with the highest load in the window.
-	Digests  []*DigestLoad  `protobuf:"bytes,3,rep,name=digests,proto3" json:"digests,omitempty"`
-	Counters *CountersReply `protobuf:"bytes,4,opt,name=counters,proto3" json:"counters,omitempty"`
-	// counters_before is set if counters were requested with until. The difference between both covers the window.
+	Digests []*DigestLoad `protobuf:"bytes,3,rep,name=digests,proto3" json:"digests,omitempty"`
+	// counters, counters_before and incidents carry the results of PodCounters and ListIncidents in the controller's answers
+	// to queries. Agents set them, and timeline, only for v0.9.0.
+	Counters       *CountersReply `protobuf:"bytes,4,opt,name=counters,proto3" json:"counters,omitempty"`
 	CountersBefore *CountersReply `protobuf:"bytes,5,opt,name=counters_before,json=countersBefore,proto3" json:"counters_before,omitempty"`
 	Incidents      *Incidents     `protobuf:"bytes,6,opt,name=incidents,proto3" json:"incidents,omitempty"`
 	// load is that of the window. It also has the dimension "wait".
@@ -13133,21 +13139,16 @@ type HistoryRequest struct {
 	Until *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=until,proto3" json:"until,omitempty"`
 	// workload requests HistoryReply.workload, for which the agent lists the instance's sockets.
 	Workload bool `protobuf:"varint,90,opt,name=workload,proto3" json:"workload,omitempty"`
-	// watch_promotion is how long the agent probes a replica several times a second, so that a later history has the
-	// exact time of its promotion.
+	// Only v0.9.0 sends or needs the following fields, in place of the methods WatchPromotion, ReadStores,
+	// CheckPersistence, CheckCrashLoss, FindBackup and Baseline.
 	WatchPromotion *durationpb.Duration `protobuf:"bytes,20,opt,name=watch_promotion,json=watchPromotion,proto3" json:"watch_promotion,omitempty"`
-	// stores requests HistoryReply.stores from an instance of PD or TiDB, instead of its history.
-	Stores bool `protobuf:"varint,110,opt,name=stores,proto3" json:"stores,omitempty"`
-	// persistence requests HistoryReply.persistence, instead of the history.
-	Persistence bool `protobuf:"varint,111,opt,name=persistence,proto3" json:"persistence,omitempty"`
-	// crash_loss requests HistoryReply.crash_loss, instead of the history.
-	CrashLoss *CrashLossRequest `protobuf:"bytes,112,opt,name=crash_loss,json=crashLoss,proto3" json:"crash_loss,omitempty"`
-	// backup requests HistoryReply.backup, instead of the history. The agent may log in for it.
-	Backup bool `protobuf:"varint,113,opt,name=backup,proto3" json:"backup,omitempty"`
-	// baseline requests HistoryReply.baseline for the time before until, instead of the history.
-	Baseline      bool `protobuf:"varint,21,opt,name=baseline,proto3" json:"baseline,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Stores         bool                 `protobuf:"varint,110,opt,name=stores,proto3" json:"stores,omitempty"`
+	Persistence    bool                 `protobuf:"varint,111,opt,name=persistence,proto3" json:"persistence,omitempty"`
+	CrashLoss      *CrashLossRequest    `protobuf:"bytes,112,opt,name=crash_loss,json=crashLoss,proto3" json:"crash_loss,omitempty"`
+	Backup         bool                 `protobuf:"varint,113,opt,name=backup,proto3" json:"backup,omitempty"`
+	Baseline       bool                 `protobuf:"varint,21,opt,name=baseline,proto3" json:"baseline,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
@@ -13716,16 +13717,12 @@ type HistoryReply struct {
 	Probe *Active `protobuf:"bytes,7,opt,name=probe,proto3" json:"probe,omitempty"`
 	// workload is absent unless it was requested.
 	Workload *Workload `protobuf:"bytes,90,opt,name=workload,proto3" json:"workload,omitempty"`
-	// stores is absent unless it was requested.
-	Stores *Stores `protobuf:"bytes,110,opt,name=stores,proto3" json:"stores,omitempty"`
-	// persistence is absent unless it was requested.
-	Persistence *Persistence `protobuf:"bytes,111,opt,name=persistence,proto3" json:"persistence,omitempty"`
-	// crash_loss is absent unless it was requested.
-	CrashLoss *CrashLoss `protobuf:"bytes,112,opt,name=crash_loss,json=crashLoss,proto3" json:"crash_loss,omitempty"`
-	// backup describes a running backup. It is empty if none was found, or if it was not requested.
-	Backup string `protobuf:"bytes,113,opt,name=backup,proto3" json:"backup,omitempty"`
-	// baseline is what was usual for the instance. The controller keeps a copy. It has no names and no statement texts.
-	Baseline      []byte `protobuf:"bytes,8,opt,name=baseline,proto3" json:"baseline,omitempty"`
+	// The following fields answer those of HistoryRequest that are for v0.9.0.
+	Stores        *Stores      `protobuf:"bytes,110,opt,name=stores,proto3" json:"stores,omitempty"`
+	Persistence   *Persistence `protobuf:"bytes,111,opt,name=persistence,proto3" json:"persistence,omitempty"`
+	CrashLoss     *CrashLoss   `protobuf:"bytes,112,opt,name=crash_loss,json=crashLoss,proto3" json:"crash_loss,omitempty"`
+	Backup        string       `protobuf:"bytes,113,opt,name=backup,proto3" json:"backup,omitempty"`
+	Baseline      []byte       `protobuf:"bytes,8,opt,name=baseline,proto3" json:"baseline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13851,6 +13848,537 @@ func (x *HistoryReply) GetBaseline() []byte {
 	return nil
 }
 
+type InstanceRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// instance is a running instance's ID, or its name if that is unique.
+	Instance      string `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InstanceRequest) Reset() {
+	*x = InstanceRequest{}
+	mi := &file_agent_proto_msgTypes[148]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InstanceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InstanceRequest) ProtoMessage() {}
+
+func (x *InstanceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[148]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InstanceRequest.ProtoReflect.Descriptor instead.
+func (*InstanceRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{148}
+}
+
+func (x *InstanceRequest) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+type FindBackupReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// backup describes a running backup. It is empty if none was found.
+	Backup        string `protobuf:"bytes,1,opt,name=backup,proto3" json:"backup,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindBackupReply) Reset() {
+	*x = FindBackupReply{}
+	mi := &file_agent_proto_msgTypes[149]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindBackupReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindBackupReply) ProtoMessage() {}
+
+func (x *FindBackupReply) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[149]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindBackupReply.ProtoReflect.Descriptor instead.
+func (*FindBackupReply) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{149}
+}
+
+func (x *FindBackupReply) GetBackup() string {
+	if x != nil {
+		return x.Backup
+	}
+	return ""
+}
+
+type BaselineRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// instance is an instance's ID, or the ID of a FormerInstance.
+	Instance string `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	// until is when the server was replaced.
+	Until         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BaselineRequest) Reset() {
+	*x = BaselineRequest{}
+	mi := &file_agent_proto_msgTypes[150]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BaselineRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BaselineRequest) ProtoMessage() {}
+
+func (x *BaselineRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[150]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BaselineRequest.ProtoReflect.Descriptor instead.
+func (*BaselineRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{150}
+}
+
+func (x *BaselineRequest) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *BaselineRequest) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
+type BaselineReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// baseline has no names and no statement texts. The controller keeps a copy.
+	Baseline      []byte `protobuf:"bytes,1,opt,name=baseline,proto3" json:"baseline,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BaselineReply) Reset() {
+	*x = BaselineReply{}
+	mi := &file_agent_proto_msgTypes[151]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BaselineReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BaselineReply) ProtoMessage() {}
+
+func (x *BaselineReply) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[151]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BaselineReply.ProtoReflect.Descriptor instead.
+func (*BaselineReply) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{151}
+}
+
+func (x *BaselineReply) GetBaseline() []byte {
+	if x != nil {
+		return x.Baseline
+	}
+	return nil
+}
+
+type WatchPromotionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// instance is an instance's ID.
+	Instance      string               `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	Duration      *durationpb.Duration `protobuf:"bytes,2,opt,name=duration,proto3" json:"duration,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchPromotionRequest) Reset() {
+	*x = WatchPromotionRequest{}
+	mi := &file_agent_proto_msgTypes[152]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchPromotionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchPromotionRequest) ProtoMessage() {}
+
+func (x *WatchPromotionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[152]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchPromotionRequest.ProtoReflect.Descriptor instead.
+func (*WatchPromotionRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{152}
+}
+
+func (x *WatchPromotionRequest) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *WatchPromotionRequest) GetDuration() *durationpb.Duration {
+	if x != nil {
+		return x.Duration
+	}
+	return nil
+}
+
+type WatchPromotionReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchPromotionReply) Reset() {
+	*x = WatchPromotionReply{}
+	mi := &file_agent_proto_msgTypes[153]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchPromotionReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchPromotionReply) ProtoMessage() {}
+
+func (x *WatchPromotionReply) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[153]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchPromotionReply.ProtoReflect.Descriptor instead.
+func (*WatchPromotionReply) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{153}
+}
+
+// PodWindow selects an instance of a pod, and a window of its history. Its fields are as in DiagnoseRequest.
+type PodWindow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Pod           string                 `protobuf:"bytes,2,opt,name=pod,proto3" json:"pod,omitempty"`
+	Instance      string                 `protobuf:"bytes,3,opt,name=instance,proto3" json:"instance,omitempty"`
+	Since         *durationpb.Duration   `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`
+	Until         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
+	NotBefore     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
+	NoText        bool                   `protobuf:"varint,7,opt,name=no_text,json=noText,proto3" json:"no_text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodWindow) Reset() {
+	*x = PodWindow{}
+	mi := &file_agent_proto_msgTypes[154]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodWindow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodWindow) ProtoMessage() {}
+
+func (x *PodWindow) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[154]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodWindow.ProtoReflect.Descriptor instead.
+func (*PodWindow) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{154}
+}
+
+func (x *PodWindow) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *PodWindow) GetPod() string {
+	if x != nil {
+		return x.Pod
+	}
+	return ""
+}
+
+func (x *PodWindow) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *PodWindow) GetSince() *durationpb.Duration {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *PodWindow) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
+func (x *PodWindow) GetNotBefore() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NotBefore
+	}
+	return nil
+}
+
+func (x *PodWindow) GetNoText() bool {
+	if x != nil {
+		return x.NoText
+	}
+	return false
+}
+
+type PodCountersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// window selects the current counters if it has no end.
+	Window *PodWindow `protobuf:"bytes,1,opt,name=window,proto3" json:"window,omitempty"`
+	// earlier adds a reading from a few seconds before the current counters, if there is one.
+	Earlier       bool `protobuf:"varint,2,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodCountersRequest) Reset() {
+	*x = PodCountersRequest{}
+	mi := &file_agent_proto_msgTypes[155]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodCountersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodCountersRequest) ProtoMessage() {}
+
+func (x *PodCountersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[155]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodCountersRequest.ProtoReflect.Descriptor instead.
+func (*PodCountersRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{155}
+}
+
+func (x *PodCountersRequest) GetWindow() *PodWindow {
+	if x != nil {
+		return x.Window
+	}
+	return nil
+}
+
+func (x *PodCountersRequest) GetEarlier() bool {
+	if x != nil {
+		return x.Earlier
+	}
+	return false
+}
+
+type PodCountersReply struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Counters *CountersReply         `protobuf:"bytes,1,opt,name=counters,proto3" json:"counters,omitempty"`
+	// before is the earlier reading, or that at the start of a past window.
+	Before        *CountersReply `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodCountersReply) Reset() {
+	*x = PodCountersReply{}
+	mi := &file_agent_proto_msgTypes[156]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodCountersReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodCountersReply) ProtoMessage() {}
+
+func (x *PodCountersReply) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[156]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodCountersReply.ProtoReflect.Descriptor instead.
+func (*PodCountersReply) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{156}
+}
+
+func (x *PodCountersReply) GetCounters() *CountersReply {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
+func (x *PodCountersReply) GetBefore() *CountersReply {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+type ListIncidentsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Window *PodWindow             `protobuf:"bytes,1,opt,name=window,proto3" json:"window,omitempty"`
+	// without_texts saves the agent from reading the large files of statement texts.
+	WithoutTexts  bool `protobuf:"varint,2,opt,name=without_texts,json=withoutTexts,proto3" json:"without_texts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListIncidentsRequest) Reset() {
+	*x = ListIncidentsRequest{}
+	mi := &file_agent_proto_msgTypes[157]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListIncidentsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListIncidentsRequest) ProtoMessage() {}
+
+func (x *ListIncidentsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_proto_msgTypes[157]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListIncidentsRequest.ProtoReflect.Descriptor instead.
+func (*ListIncidentsRequest) Descriptor() ([]byte, []int) {
+	return file_agent_proto_rawDescGZIP(), []int{157}
+}
+
+func (x *ListIncidentsRequest) GetWindow() *PodWindow {
+	if x != nil {
+		return x.Window
+	}
+	return nil
+}
+
+func (x *ListIncidentsRequest) GetWithoutTexts() bool {
+	if x != nil {
+		return x.WithoutTexts
+	}
+	return false
+}
+
 // Persistence says whether a server would load its data again after a restart.
 type Persistence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -13862,7 +14390,7 @@ type Persistence struct {
 
 func (x *Persistence) Reset() {
 	*x = Persistence{}
-	mi := &file_agent_proto_msgTypes[148]
+	mi := &file_agent_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13874,7 +14402,7 @@ func (x *Persistence) String() string {
 func (*Persistence) ProtoMessage() {}
 
 func (x *Persistence) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[148]
+	mi := &file_agent_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13887,7 +14415,7 @@ func (x *Persistence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Persistence.ProtoReflect.Descriptor instead.
 func (*Persistence) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{148}
+	return file_agent_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Persistence) GetDoubt() string {
@@ -13905,14 +14433,16 @@ type CrashLossRequest struct {
 	// login is true if the policy has one.
 	Login bool `protobuf:"varint,2,opt,name=login,proto3" json:"login,omitempty"`
 	// node is true if the node ends together with the server.
-	Node          bool `protobuf:"varint,3,opt,name=node,proto3" json:"node,omitempty"`
+	Node bool `protobuf:"varint,3,opt,name=node,proto3" json:"node,omitempty"`
+	// instance is as in InstanceRequest.
+	Instance      string `protobuf:"bytes,4,opt,name=instance,proto3" json:"instance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CrashLossRequest) Reset() {
 	*x = CrashLossRequest{}
-	mi := &file_agent_proto_msgTypes[149]
+	mi := &file_agent_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13924,7 +14454,7 @@ func (x *CrashLossRequest) String() string {
 func (*CrashLossRequest) ProtoMessage() {}
 
 func (x *CrashLossRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[149]
+	mi := &file_agent_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13937,7 +14467,7 @@ func (x *CrashLossRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CrashLossRequest.ProtoReflect.Descriptor instead.
 func (*CrashLossRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{149}
+	return file_agent_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *CrashLossRequest) GetExemptions() []*CheckExemption {
@@ -13961,6 +14491,13 @@ func (x *CrashLossRequest) GetNode() bool {
 	return false
 }
 
+func (x *CrashLossRequest) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
 // CrashLoss has two clauses. Both are empty if a crash would lose nothing that is not exempt.
 type CrashLoss struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -13974,7 +14511,7 @@ type CrashLoss struct {
 
 func (x *CrashLoss) Reset() {
 	*x = CrashLoss{}
-	mi := &file_agent_proto_msgTypes[150]
+	mi := &file_agent_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13986,7 +14523,7 @@ func (x *CrashLoss) String() string {
 func (*CrashLoss) ProtoMessage() {}
 
 func (x *CrashLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[150]
+	mi := &file_agent_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13999,7 +14536,7 @@ func (x *CrashLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CrashLoss.ProtoReflect.Descriptor instead.
 func (*CrashLoss) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{150}
+	return file_agent_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *CrashLoss) GetLoss() string {
@@ -14033,7 +14570,7 @@ type RoleStep struct {
 
 func (x *RoleStep) Reset() {
 	*x = RoleStep{}
-	mi := &file_agent_proto_msgTypes[151]
+	mi := &file_agent_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14045,7 +14582,7 @@ func (x *RoleStep) String() string {
 func (*RoleStep) ProtoMessage() {}
 
 func (x *RoleStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[151]
+	mi := &file_agent_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14058,7 +14595,7 @@ func (x *RoleStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleStep.ProtoReflect.Descriptor instead.
 func (*RoleStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{151}
+	return file_agent_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RoleStep) GetSince() *timestamppb.Timestamp {
@@ -14133,7 +14670,7 @@ type HistoryStep struct {
 
 func (x *HistoryStep) Reset() {
 	*x = HistoryStep{}
-	mi := &file_agent_proto_msgTypes[152]
+	mi := &file_agent_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14145,7 +14682,7 @@ func (x *HistoryStep) String() string {
 func (*HistoryStep) ProtoMessage() {}
 
 func (x *HistoryStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[152]
+	mi := &file_agent_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14158,7 +14695,7 @@ func (x *HistoryStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryStep.ProtoReflect.Descriptor instead.
 func (*HistoryStep) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{152}
+	return file_agent_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *HistoryStep) GetStart() *timestamppb.Timestamp {
@@ -14345,7 +14882,7 @@ type PeerTraffic struct {
 
 func (x *PeerTraffic) Reset() {
 	*x = PeerTraffic{}
-	mi := &file_agent_proto_msgTypes[153]
+	mi := &file_agent_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14357,7 +14894,7 @@ func (x *PeerTraffic) String() string {
 func (*PeerTraffic) ProtoMessage() {}
 
 func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[153]
+	mi := &file_agent_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14370,7 +14907,7 @@ func (x *PeerTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerTraffic.ProtoReflect.Descriptor instead.
 func (*PeerTraffic) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{153}
+	return file_agent_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *PeerTraffic) GetPolled() *durationpb.Duration {
@@ -14416,7 +14953,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_agent_proto_msgTypes[154]
+	mi := &file_agent_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14428,7 +14965,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[154]
+	mi := &file_agent_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14441,7 +14978,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{154}
+	return file_agent_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Peer) GetAddress() string {
@@ -14482,7 +15019,7 @@ type WhereRequest struct {
 
 func (x *WhereRequest) Reset() {
 	*x = WhereRequest{}
-	mi := &file_agent_proto_msgTypes[155]
+	mi := &file_agent_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14494,7 +15031,7 @@ func (x *WhereRequest) String() string {
 func (*WhereRequest) ProtoMessage() {}
 
 func (x *WhereRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[155]
+	mi := &file_agent_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14507,7 +15044,7 @@ func (x *WhereRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereRequest.ProtoReflect.Descriptor instead.
 func (*WhereRequest) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{155}
+	return file_agent_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *WhereRequest) GetInstance() string {
@@ -14534,7 +15071,7 @@ type WhereReply struct {
 
 func (x *WhereReply) Reset() {
 	*x = WhereReply{}
-	mi := &file_agent_proto_msgTypes[156]
+	mi := &file_agent_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14546,7 +15083,7 @@ func (x *WhereReply) String() string {
 func (*WhereReply) ProtoMessage() {}
 
 func (x *WhereReply) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[156]
+	mi := &file_agent_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14559,7 +15096,7 @@ func (x *WhereReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhereReply.ProtoReflect.Descriptor instead.
 func (*WhereReply) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{156}
+	return file_agent_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *WhereReply) GetInstance() string {
@@ -14608,7 +15145,7 @@ type Unread struct {
 
 func (x *Unread) Reset() {
 	*x = Unread{}
-	mi := &file_agent_proto_msgTypes[157]
+	mi := &file_agent_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14620,7 +15157,7 @@ func (x *Unread) String() string {
 func (*Unread) ProtoMessage() {}
 
 func (x *Unread) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_proto_msgTypes[157]
+	mi := &file_agent_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14633,7 +15170,7 @@ func (x *Unread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unread.ProtoReflect.Descriptor instead.
 func (*Unread) Descriptor() ([]byte, []int) {
-	return file_agent_proto_rawDescGZIP(), []int{157}
+	return file_agent_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Unread) GetEncrypted() uint64 {
@@ -15751,9 +16288,7 @@ const file_agent_proto_rawDesc = "" +
 	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x1a\n" +
 	"\binstance\x18\x03 \x01(\tR\binstance\x12/\n" +
 	"\x05since\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x05since\x120\n" +
-	"\x05until\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
-	"\bcounters\x18\x06 \x01(\bR\bcounters\x12\x1c\n" +
-	"\tincidents\x18\a \x01(\bR\tincidents\x129\n" +
+	"\x05until\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x129\n" +
 	"\n" +
 	"not_before\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x12\x17\n" +
 	"\ano_text\x18\t \x01(\bR\x06noText\x12\x16\n" +
@@ -15761,13 +16296,16 @@ const file_agent_proto_rawDesc = "" +
 	"\x06digest\x18y \x01(\tR\x06digest\x12\x1f\n" +
 	"\vall_digests\x18z \x01(\bR\n" +
 	"allDigests\x12\x1b\n" +
-	"\tload_only\x18{ \x01(\bR\bloadOnly\x12>\n" +
-	"\btimeline\x18\xb4\x01 \x01(\v2!.mooring.agent.v1.TimelineRequestR\btimeline\"G\n" +
+	"\tload_only\x18{ \x01(\bR\bloadOnly\x12\x1a\n" +
+	"\bcounters\x18\x06 \x01(\bR\bcounters\x12\x1c\n" +
+	"\tincidents\x18\a \x01(\bR\tincidents\x12>\n" +
+	"\btimeline\x18\xb4\x01 \x01(\v2!.mooring.agent.v1.TimelineRequestR\btimeline\"|\n" +
 	"\x0fTimelineRequest\x12\x14\n" +
 	"\x05parts\x18\x01 \x01(\rR\x05parts\x12\x1e\n" +
 	"\n" +
 	"statements\x18\x02 \x01(\bR\n" +
-	"statements\"\xf4\x01\n" +
+	"statements\x123\n" +
+	"\x06window\x18\x03 \x01(\v2\x1b.mooring.agent.v1.PodWindowR\x06window\"\xf4\x01\n" +
 	"\bTimeline\x12\x16\n" +
 	"\x06engine\x18\x01 \x01(\tR\x06engine\x123\n" +
 	"\x05steps\x18\x02 \x03(\v2\x1d.mooring.agent.v1.HistoryStepR\x05steps\x12?\n" +
@@ -16007,15 +16545,47 @@ const file_agent_proto_rawDesc = "" +
 	"\n" +
 	"crash_loss\x18p \x01(\v2\x1b.mooring.agent.v1.CrashLossR\tcrashLoss\x12\x16\n" +
 	"\x06backup\x18q \x01(\tR\x06backup\x12\x1a\n" +
-	"\bbaseline\x18\b \x01(\fR\bbaseline\"#\n" +
+	"\bbaseline\x18\b \x01(\fR\bbaseline\"-\n" +
+	"\x0fInstanceRequest\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\")\n" +
+	"\x0fFindBackupReply\x12\x16\n" +
+	"\x06backup\x18\x01 \x01(\tR\x06backup\"_\n" +
+	"\x0fBaselineRequest\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\x120\n" +
+	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"+\n" +
+	"\rBaselineReply\x12\x1a\n" +
+	"\bbaseline\x18\x01 \x01(\fR\bbaseline\"j\n" +
+	"\x15WatchPromotionRequest\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\x125\n" +
+	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\"\x15\n" +
+	"\x13WatchPromotionReply\"\x8e\x02\n" +
+	"\tPodWindow\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
+	"\x03pod\x18\x02 \x01(\tR\x03pod\x12\x1a\n" +
+	"\binstance\x18\x03 \x01(\tR\binstance\x12/\n" +
+	"\x05since\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x05since\x120\n" +
+	"\x05until\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x129\n" +
+	"\n" +
+	"not_before\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x12\x17\n" +
+	"\ano_text\x18\a \x01(\bR\x06noText\"c\n" +
+	"\x12PodCountersRequest\x123\n" +
+	"\x06window\x18\x01 \x01(\v2\x1b.mooring.agent.v1.PodWindowR\x06window\x12\x18\n" +
+	"\aearlier\x18\x02 \x01(\bR\aearlier\"\x88\x01\n" +
+	"\x10PodCountersReply\x12;\n" +
+	"\bcounters\x18\x01 \x01(\v2\x1f.mooring.agent.v1.CountersReplyR\bcounters\x127\n" +
+	"\x06before\x18\x02 \x01(\v2\x1f.mooring.agent.v1.CountersReplyR\x06before\"p\n" +
+	"\x14ListIncidentsRequest\x123\n" +
+	"\x06window\x18\x01 \x01(\v2\x1b.mooring.agent.v1.PodWindowR\x06window\x12#\n" +
+	"\rwithout_texts\x18\x02 \x01(\bR\fwithoutTexts\"#\n" +
 	"\vPersistence\x12\x14\n" +
-	"\x05doubt\x18\x01 \x01(\tR\x05doubt\"~\n" +
+	"\x05doubt\x18\x01 \x01(\tR\x05doubt\"\x9a\x01\n" +
 	"\x10CrashLossRequest\x12@\n" +
 	"\n" +
 	"exemptions\x18\x01 \x03(\v2 .mooring.agent.v1.CheckExemptionR\n" +
 	"exemptions\x12\x14\n" +
 	"\x05login\x18\x02 \x01(\bR\x05login\x12\x12\n" +
-	"\x04node\x18\x03 \x01(\bR\x04node\"5\n" +
+	"\x04node\x18\x03 \x01(\bR\x04node\x12\x1a\n" +
+	"\binstance\x18\x04 \x01(\tR\binstance\"5\n" +
 	"\tCrashLoss\x12\x12\n" +
 	"\x04loss\x18\x01 \x01(\tR\x04loss\x12\x14\n" +
 	"\x05doubt\x18\x02 \x01(\tR\x05doubt\"\x9e\x01\n" +
@@ -16097,8 +16667,7 @@ const file_agent_proto_rawDesc = "" +
 	"compressed\x12\x1a\n" +
 	"\btextless\x18\x03 \x01(\x04R\btextless\x12\x16\n" +
 	"\x06paused\x18\x04 \x01(\x04R\x06paused\x12\x16\n" +
-	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xfc\n" +
-	"\n" +
+	"\x06missed\x18\x05 \x01(\x04R\x06missed2\xf4\x10\n" +
 	"\x05Agent\x12E\n" +
 	"\x05Apply\x12\x1e.mooring.agent.v1.ApplyRequest\x1a\x1c.mooring.agent.v1.ApplyReply\x12H\n" +
 	"\x06Status\x12\x1f.mooring.agent.v1.StatusRequest\x1a\x1d.mooring.agent.v1.StatusReply\x12H\n" +
@@ -16111,7 +16680,18 @@ const file_agent_proto_rawDesc = "" +
 	"\x04Plan\x12\x1d.mooring.agent.v1.PlanRequest\x1a\x1b.mooring.agent.v1.PlanReply\x12H\n" +
 	"\x06Advise\x12\x1f.mooring.agent.v1.AdviseRequest\x1a\x1d.mooring.agent.v1.AdviseReply\x12K\n" +
 	"\aHistory\x12 .mooring.agent.v1.HistoryRequest\x1a\x1e.mooring.agent.v1.HistoryReply\x12N\n" +
-	"\bDiagnose\x12!.mooring.agent.v1.DiagnoseRequest\x1a\x1f.mooring.agent.v1.DiagnoseReply\x12G\n" +
+	"\bBaseline\x12!.mooring.agent.v1.BaselineRequest\x1a\x1f.mooring.agent.v1.BaselineReply\x12`\n" +
+	"\x0eWatchPromotion\x12'.mooring.agent.v1.WatchPromotionRequest\x1a%.mooring.agent.v1.WatchPromotionReply\x12I\n" +
+	"\n" +
+	"ReadStores\x12!.mooring.agent.v1.InstanceRequest\x1a\x18.mooring.agent.v1.Stores\x12T\n" +
+	"\x10CheckPersistence\x12!.mooring.agent.v1.InstanceRequest\x1a\x1d.mooring.agent.v1.Persistence\x12Q\n" +
+	"\x0eCheckCrashLoss\x12\".mooring.agent.v1.CrashLossRequest\x1a\x1b.mooring.agent.v1.CrashLoss\x12R\n" +
+	"\n" +
+	"FindBackup\x12!.mooring.agent.v1.InstanceRequest\x1a!.mooring.agent.v1.FindBackupReply\x12N\n" +
+	"\bDiagnose\x12!.mooring.agent.v1.DiagnoseRequest\x1a\x1f.mooring.agent.v1.DiagnoseReply\x12W\n" +
+	"\vPodCounters\x12$.mooring.agent.v1.PodCountersRequest\x1a\".mooring.agent.v1.PodCountersReply\x12T\n" +
+	"\rListIncidents\x12&.mooring.agent.v1.ListIncidentsRequest\x1a\x1b.mooring.agent.v1.Incidents\x12M\n" +
+	"\fReadTimeline\x12!.mooring.agent.v1.TimelineRequest\x1a\x1a.mooring.agent.v1.Timeline\x12G\n" +
 	"\aRecords\x12 .mooring.agent.v1.RecordsRequest\x1a\x18.mooring.agent.v1.Record0\x01\x12T\n" +
 	"\n" +
 	"CheckLogin\x12#.mooring.agent.v1.CheckLoginRequest\x1a!.mooring.agent.v1.CheckLoginReply\x12E\n" +
@@ -16135,7 +16715,7 @@ func file_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 175)
+var file_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 185)
 var file_agent_proto_goTypes = []any{
 	(Rejection_Reason)(0),         // 0: mooring.agent.v1.Rejection.Reason
 	(*ApplyRequest)(nil),          // 1: mooring.agent.v1.ApplyRequest
@@ -16286,42 +16866,52 @@ var file_agent_proto_goTypes = []any{
 	(*LayerStatement)(nil),        // 146: mooring.agent.v1.LayerStatement
 	(*LayerMember)(nil),           // 147: mooring.agent.v1.LayerMember
 	(*HistoryReply)(nil),          // 148: mooring.agent.v1.HistoryReply
-	(*Persistence)(nil),           // 149: mooring.agent.v1.Persistence
-	(*CrashLossRequest)(nil),      // 150: mooring.agent.v1.CrashLossRequest
-	(*CrashLoss)(nil),             // 151: mooring.agent.v1.CrashLoss
-	(*RoleStep)(nil),              // 152: mooring.agent.v1.RoleStep
-	(*HistoryStep)(nil),           // 153: mooring.agent.v1.HistoryStep
-	(*PeerTraffic)(nil),           // 154: mooring.agent.v1.PeerTraffic
-	(*Peer)(nil),                  // 155: mooring.agent.v1.Peer
-	(*WhereRequest)(nil),          // 156: mooring.agent.v1.WhereRequest
-	(*WhereReply)(nil),            // 157: mooring.agent.v1.WhereReply
-	(*Unread)(nil),                // 158: mooring.agent.v1.Unread
-	nil,                           // 159: mooring.agent.v1.IsolationRules.GradesEntry
-	nil,                           // 160: mooring.agent.v1.FaultSpec.ParamsEntry
-	nil,                           // 161: mooring.agent.v1.StatusReply.PodMemoryEntry
-	nil,                           // 162: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
-	nil,                           // 163: mooring.agent.v1.ActiveProbe.FailuresEntry
-	nil,                           // 164: mooring.agent.v1.Distribution.NativeEntry
-	nil,                           // 165: mooring.agent.v1.Record.TagsEntry
-	nil,                           // 166: mooring.agent.v1.Resources.NodeBytesEntry
-	nil,                           // 167: mooring.agent.v1.Fault.ParamsEntry
-	nil,                           // 168: mooring.agent.v1.Probe.LostEntry
-	nil,                           // 169: mooring.agent.v1.Counters.ErrorCodesEntry
-	nil,                           // 170: mooring.agent.v1.Counters.WaitsEntry
-	nil,                           // 171: mooring.agent.v1.CountedLately.WaitsEntry
-	nil,                           // 172: mooring.agent.v1.CountedHistogram.BucketsEntry
-	nil,                           // 173: mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	nil,                           // 174: mooring.agent.v1.HistoryStep.WaitsEntry
-	nil,                           // 175: mooring.agent.v1.WhereReply.SharesEntry
-	(*durationpb.Duration)(nil),   // 176: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 177: google.protobuf.Timestamp
-	(*InspectionPolicy)(nil),      // 178: mooring.agent.v1.InspectionPolicy
-	(*UsageProfile)(nil),          // 179: mooring.agent.v1.UsageProfile
-	(*CheckExemption)(nil),        // 180: mooring.agent.v1.CheckExemption
-	(*CheckLoginRequest)(nil),     // 181: mooring.agent.v1.CheckLoginRequest
-	(*IndexWorkloadRequest)(nil),  // 182: mooring.agent.v1.IndexWorkloadRequest
-	(*CheckLoginReply)(nil),       // 183: mooring.agent.v1.CheckLoginReply
-	(*IndexWorkloadReply)(nil),    // 184: mooring.agent.v1.IndexWorkloadReply
+	(*InstanceRequest)(nil),       // 149: mooring.agent.v1.InstanceRequest
+	(*FindBackupReply)(nil),       // 150: mooring.agent.v1.FindBackupReply
+	(*BaselineRequest)(nil),       // 151: mooring.agent.v1.BaselineRequest
+	(*BaselineReply)(nil),         // 152: mooring.agent.v1.BaselineReply
+	(*WatchPromotionRequest)(nil), // 153: mooring.agent.v1.WatchPromotionRequest
+	(*WatchPromotionReply)(nil),   // 154: mooring.agent.v1.WatchPromotionReply
+	(*PodWindow)(nil),             // 155: mooring.agent.v1.PodWindow
+	(*PodCountersRequest)(nil),    // 156: mooring.agent.v1.PodCountersRequest
+	(*PodCountersReply)(nil),      // 157: mooring.agent.v1.PodCountersReply
+	(*ListIncidentsRequest)(nil),  // 158: mooring.agent.v1.ListIncidentsRequest
+	(*Persistence)(nil),           // 159: mooring.agent.v1.Persistence
+	(*CrashLossRequest)(nil),      // 160: mooring.agent.v1.CrashLossRequest
+	(*CrashLoss)(nil),             // 161: mooring.agent.v1.CrashLoss
+	(*RoleStep)(nil),              // 162: mooring.agent.v1.RoleStep
+	(*HistoryStep)(nil),           // 163: mooring.agent.v1.HistoryStep
+	(*PeerTraffic)(nil),           // 164: mooring.agent.v1.PeerTraffic
+	(*Peer)(nil),                  // 165: mooring.agent.v1.Peer
+	(*WhereRequest)(nil),          // 166: mooring.agent.v1.WhereRequest
+	(*WhereReply)(nil),            // 167: mooring.agent.v1.WhereReply
+	(*Unread)(nil),                // 168: mooring.agent.v1.Unread
+	nil,                           // 169: mooring.agent.v1.IsolationRules.GradesEntry
+	nil,                           // 170: mooring.agent.v1.FaultSpec.ParamsEntry
+	nil,                           // 171: mooring.agent.v1.StatusReply.PodMemoryEntry
+	nil,                           // 172: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
+	nil,                           // 173: mooring.agent.v1.ActiveProbe.FailuresEntry
+	nil,                           // 174: mooring.agent.v1.Distribution.NativeEntry
+	nil,                           // 175: mooring.agent.v1.Record.TagsEntry
+	nil,                           // 176: mooring.agent.v1.Resources.NodeBytesEntry
+	nil,                           // 177: mooring.agent.v1.Fault.ParamsEntry
+	nil,                           // 178: mooring.agent.v1.Probe.LostEntry
+	nil,                           // 179: mooring.agent.v1.Counters.ErrorCodesEntry
+	nil,                           // 180: mooring.agent.v1.Counters.WaitsEntry
+	nil,                           // 181: mooring.agent.v1.CountedLately.WaitsEntry
+	nil,                           // 182: mooring.agent.v1.CountedHistogram.BucketsEntry
+	nil,                           // 183: mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	nil,                           // 184: mooring.agent.v1.HistoryStep.WaitsEntry
+	nil,                           // 185: mooring.agent.v1.WhereReply.SharesEntry
+	(*durationpb.Duration)(nil),   // 186: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 187: google.protobuf.Timestamp
+	(*InspectionPolicy)(nil),      // 188: mooring.agent.v1.InspectionPolicy
+	(*UsageProfile)(nil),          // 189: mooring.agent.v1.UsageProfile
+	(*CheckExemption)(nil),        // 190: mooring.agent.v1.CheckExemption
+	(*CheckLoginRequest)(nil),     // 191: mooring.agent.v1.CheckLoginRequest
+	(*IndexWorkloadRequest)(nil),  // 192: mooring.agent.v1.IndexWorkloadRequest
+	(*CheckLoginReply)(nil),       // 193: mooring.agent.v1.CheckLoginReply
+	(*IndexWorkloadReply)(nil),    // 194: mooring.agent.v1.IndexWorkloadReply
 }
 var file_agent_proto_depIdxs = []int32{
 	31,  // 0: mooring.agent.v1.ApplyRequest.placement:type_name -> mooring.agent.v1.Placement
@@ -16341,12 +16931,12 @@ var file_agent_proto_depIdxs = []int32{
 	3,   // 14: mooring.agent.v1.Policy.conflicts:type_name -> mooring.agent.v1.PodPolicies
 	16,  // 15: mooring.agent.v1.PodPolicies.statements:type_name -> mooring.agent.v1.StatementsPolicy
 	76,  // 16: mooring.agent.v1.PodPolicies.sessions:type_name -> mooring.agent.v1.SessionsPolicy
-	159, // 17: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
+	169, // 17: mooring.agent.v1.IsolationRules.grades:type_name -> mooring.agent.v1.IsolationRules.GradesEntry
 	10,  // 18: mooring.agent.v1.Isolation.limits:type_name -> mooring.agent.v1.LimitStatus
 	11,  // 19: mooring.agent.v1.Isolation.neighbors:type_name -> mooring.agent.v1.NoisyNeighbor
-	176, // 20: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
-	177, // 21: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
-	177, // 22: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
+	186, // 20: mooring.agent.v1.LimitStatus.at_limit:type_name -> google.protobuf.Duration
+	187, // 21: mooring.agent.v1.NoisyNeighbor.since:type_name -> google.protobuf.Timestamp
+	187, // 22: mooring.agent.v1.NoisyNeighbor.until:type_name -> google.protobuf.Timestamp
 	16,  // 23: mooring.agent.v1.Declared.statements:type_name -> mooring.agent.v1.StatementsPolicy
 	76,  // 24: mooring.agent.v1.Declared.sessions:type_name -> mooring.agent.v1.SessionsPolicy
 	15,  // 25: mooring.agent.v1.Declared.probe:type_name -> mooring.agent.v1.ActiveProbeSpec
@@ -16354,11 +16944,11 @@ var file_agent_proto_depIdxs = []int32{
 	8,   // 27: mooring.agent.v1.Declared.limits:type_name -> mooring.agent.v1.IOLimits
 	114, // 28: mooring.agent.v1.Declared.alerting:type_name -> mooring.agent.v1.Alerting
 	113, // 29: mooring.agent.v1.Declared.finding_rules:type_name -> mooring.agent.v1.FindingRule
-	178, // 30: mooring.agent.v1.Declared.inspection:type_name -> mooring.agent.v1.InspectionPolicy
+	188, // 30: mooring.agent.v1.Declared.inspection:type_name -> mooring.agent.v1.InspectionPolicy
 	33,  // 31: mooring.agent.v1.Declared.autoscale:type_name -> mooring.agent.v1.AutoscalePolicy
-	176, // 32: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
-	176, // 33: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
-	176, // 34: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
+	186, // 32: mooring.agent.v1.ActiveProbeSpec.read:type_name -> google.protobuf.Duration
+	186, // 33: mooring.agent.v1.ActiveProbeSpec.write_period:type_name -> google.protobuf.Duration
+	186, // 34: mooring.agent.v1.StatementsPolicy.slow:type_name -> google.protobuf.Duration
 	17,  // 35: mooring.agent.v1.StatementsPolicy.audit_rules:type_name -> mooring.agent.v1.AuditRule
 	89,  // 36: mooring.agent.v1.ApplyReply.fault:type_name -> mooring.agent.v1.Fault
 	87,  // 37: mooring.agent.v1.ApplyReply.resources:type_name -> mooring.agent.v1.Resources
@@ -16366,33 +16956,33 @@ var file_agent_proto_depIdxs = []int32{
 	47,  // 39: mooring.agent.v1.ApplyReply.last_move:type_name -> mooring.agent.v1.LastMove
 	21,  // 40: mooring.agent.v1.ApplyReply.resizing:type_name -> mooring.agent.v1.Resizing
 	32,  // 41: mooring.agent.v1.Resize.size:type_name -> mooring.agent.v1.Size
-	176, // 42: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
+	186, // 42: mooring.agent.v1.Resize.soak:type_name -> google.protobuf.Duration
 	20,  // 43: mooring.agent.v1.Resize.limits:type_name -> mooring.agent.v1.GuardLimit
-	176, // 44: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
+	186, // 44: mooring.agent.v1.Resize.timeout:type_name -> google.protobuf.Duration
 	32,  // 45: mooring.agent.v1.Resizing.from:type_name -> mooring.agent.v1.Size
 	32,  // 46: mooring.agent.v1.Resizing.to:type_name -> mooring.agent.v1.Size
-	177, // 47: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
-	177, // 48: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
+	187, // 47: mooring.agent.v1.Resizing.began:type_name -> google.protobuf.Timestamp
+	187, // 48: mooring.agent.v1.Resizing.ended:type_name -> google.protobuf.Timestamp
 	32,  // 49: mooring.agent.v1.StartSize.from:type_name -> mooring.agent.v1.Size
 	32,  // 50: mooring.agent.v1.StartSize.to:type_name -> mooring.agent.v1.Size
 	32,  // 51: mooring.agent.v1.StartSize.pod:type_name -> mooring.agent.v1.Size
-	177, // 52: mooring.agent.v1.PodMemory.exhausted:type_name -> google.protobuf.Timestamp
+	187, // 52: mooring.agent.v1.PodMemory.exhausted:type_name -> google.protobuf.Timestamp
 	35,  // 53: mooring.agent.v1.IdleVolume.demand:type_name -> mooring.agent.v1.Demand
 	0,   // 54: mooring.agent.v1.Rejection.reason:type_name -> mooring.agent.v1.Rejection.Reason
 	32,  // 55: mooring.agent.v1.Reserve.size:type_name -> mooring.agent.v1.Size
-	176, // 56: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
-	176, // 57: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
+	186, // 56: mooring.agent.v1.Reserve.period:type_name -> google.protobuf.Duration
+	186, // 57: mooring.agent.v1.AutoscalePolicy.shrink_after:type_name -> google.protobuf.Duration
 	35,  // 58: mooring.agent.v1.Autoscale.cpu:type_name -> mooring.agent.v1.Demand
 	35,  // 59: mooring.agent.v1.Autoscale.memory:type_name -> mooring.agent.v1.Demand
 	35,  // 60: mooring.agent.v1.Autoscale.volume:type_name -> mooring.agent.v1.Demand
-	177, // 61: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
-	160, // 62: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
-	176, // 63: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
-	177, // 64: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
-	176, // 65: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
-	176, // 66: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
+	187, // 61: mooring.agent.v1.Autoscale.volume_full_at:type_name -> google.protobuf.Timestamp
+	170, // 62: mooring.agent.v1.FaultSpec.params:type_name -> mooring.agent.v1.FaultSpec.ParamsEntry
+	186, // 63: mooring.agent.v1.FaultSpec.duration:type_name -> google.protobuf.Duration
+	187, // 64: mooring.agent.v1.FaultSpec.not_after:type_name -> google.protobuf.Timestamp
+	186, // 65: mooring.agent.v1.FaultSpec.lease:type_name -> google.protobuf.Duration
+	186, // 66: mooring.agent.v1.WatchRequest.interval:type_name -> google.protobuf.Duration
 	90,  // 67: mooring.agent.v1.CapabilitiesReply.capabilities:type_name -> mooring.agent.v1.Capability
-	177, // 68: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
+	187, // 68: mooring.agent.v1.StatusReply.time:type_name -> google.protobuf.Timestamp
 	49,  // 69: mooring.agent.v1.StatusReply.instances:type_name -> mooring.agent.v1.Instance
 	89,  // 70: mooring.agent.v1.StatusReply.faults:type_name -> mooring.agent.v1.Fault
 	90,  // 71: mooring.agent.v1.StatusReply.capabilities:type_name -> mooring.agent.v1.Capability
@@ -16401,22 +16991,22 @@ var file_agent_proto_depIdxs = []int32{
 	94,  // 74: mooring.agent.v1.StatusReply.probe:type_name -> mooring.agent.v1.Probe
 	43,  // 75: mooring.agent.v1.StatusReply.pool:type_name -> mooring.agent.v1.Pool
 	27,  // 76: mooring.agent.v1.StatusReply.idle_volumes:type_name -> mooring.agent.v1.IdleVolume
-	161, // 77: mooring.agent.v1.StatusReply.pod_memory:type_name -> mooring.agent.v1.StatusReply.PodMemoryEntry
+	171, // 77: mooring.agent.v1.StatusReply.pod_memory:type_name -> mooring.agent.v1.StatusReply.PodMemoryEntry
 	126, // 78: mooring.agent.v1.StatusReply.former_instances:type_name -> mooring.agent.v1.FormerInstance
 	42,  // 79: mooring.agent.v1.StatusReply.kubelet_bypass:type_name -> mooring.agent.v1.KubeletBypass
 	44,  // 80: mooring.agent.v1.Pool.places:type_name -> mooring.agent.v1.PoolPlace
 	45,  // 81: mooring.agent.v1.Pool.moves:type_name -> mooring.agent.v1.PoolMove
 	46,  // 82: mooring.agent.v1.Pool.last:type_name -> mooring.agent.v1.PoolMoved
-	177, // 83: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
-	177, // 84: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
+	187, // 83: mooring.agent.v1.PoolMove.quiet_from:type_name -> google.protobuf.Timestamp
+	187, // 84: mooring.agent.v1.PoolMoved.began:type_name -> google.protobuf.Timestamp
 	47,  // 85: mooring.agent.v1.PoolMoved.clients:type_name -> mooring.agent.v1.LastMove
-	177, // 86: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
-	177, // 87: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
+	187, // 86: mooring.agent.v1.LastMove.began:type_name -> google.protobuf.Timestamp
+	187, // 87: mooring.agent.v1.LastMove.ended:type_name -> google.protobuf.Timestamp
 	48,  // 88: mooring.agent.v1.LastMove.before:type_name -> mooring.agent.v1.StatementTimes
 	48,  // 89: mooring.agent.v1.LastMove.during:type_name -> mooring.agent.v1.StatementTimes
 	48,  // 90: mooring.agent.v1.LastMove.after:type_name -> mooring.agent.v1.StatementTimes
-	176, // 91: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
-	176, // 92: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
+	186, // 91: mooring.agent.v1.StatementTimes.p50:type_name -> google.protobuf.Duration
+	186, // 92: mooring.agent.v1.StatementTimes.p99:type_name -> google.protobuf.Duration
 	87,  // 93: mooring.agent.v1.Instance.resources:type_name -> mooring.agent.v1.Resources
 	88,  // 94: mooring.agent.v1.Instance.operations:type_name -> mooring.agent.v1.Operation
 	68,  // 95: mooring.agent.v1.Instance.traffic:type_name -> mooring.agent.v1.Traffic
@@ -16435,276 +17025,304 @@ var file_agent_proto_depIdxs = []int32{
 	111, // 108: mooring.agent.v1.Instance.diagnosis:type_name -> mooring.agent.v1.Diagnosis
 	114, // 109: mooring.agent.v1.Instance.alerting:type_name -> mooring.agent.v1.Alerting
 	9,   // 110: mooring.agent.v1.Instance.isolation:type_name -> mooring.agent.v1.Isolation
-	179, // 111: mooring.agent.v1.Instance.profile:type_name -> mooring.agent.v1.UsageProfile
+	189, // 111: mooring.agent.v1.Instance.profile:type_name -> mooring.agent.v1.UsageProfile
 	34,  // 112: mooring.agent.v1.Instance.autoscale:type_name -> mooring.agent.v1.Autoscale
 	63,  // 113: mooring.agent.v1.Instance.configured:type_name -> mooring.agent.v1.Configured
 	51,  // 114: mooring.agent.v1.RuntimeSpec.drift:type_name -> mooring.agent.v1.Drift
-	176, // 115: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
-	176, // 116: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
-	176, // 117: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
-	158, // 118: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
-	176, // 119: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
+	186, // 115: mooring.agent.v1.Load.p99:type_name -> google.protobuf.Duration
+	186, // 116: mooring.agent.v1.Load.replication_delay:type_name -> google.protobuf.Duration
+	186, // 117: mooring.agent.v1.Recent.length:type_name -> google.protobuf.Duration
+	168, // 118: mooring.agent.v1.Recent.unread:type_name -> mooring.agent.v1.Unread
+	186, // 119: mooring.agent.v1.Recent.oldest_transaction:type_name -> google.protobuf.Duration
 	56,  // 120: mooring.agent.v1.Recent.shard_load:type_name -> mooring.agent.v1.ShardLoad
-	162, // 121: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
+	172, // 121: mooring.agent.v1.SetComparisonsRequest.by_instance:type_name -> mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry
 	56,  // 122: mooring.agent.v1.ShardComparison.median:type_name -> mooring.agent.v1.ShardLoad
-	176, // 123: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
-	176, // 124: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
+	186, // 123: mooring.agent.v1.Volume.observed:type_name -> google.protobuf.Duration
+	186, // 124: mooring.agent.v1.Volume.full_in:type_name -> google.protobuf.Duration
 	35,  // 125: mooring.agent.v1.Volume.demand:type_name -> mooring.agent.v1.Demand
-	176, // 126: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
-	176, // 127: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
+	186, // 126: mooring.agent.v1.Active.lag:type_name -> google.protobuf.Duration
+	186, // 127: mooring.agent.v1.Active.heartbeat_age:type_name -> google.protobuf.Duration
 	67,  // 128: mooring.agent.v1.Active.probes:type_name -> mooring.agent.v1.ActiveProbe
 	66,  // 129: mooring.agent.v1.Active.replication:type_name -> mooring.agent.v1.Replication
 	61,  // 130: mooring.agent.v1.Active.durability:type_name -> mooring.agent.v1.Durability
 	62,  // 131: mooring.agent.v1.Durability.standbys:type_name -> mooring.agent.v1.Standby
 	65,  // 132: mooring.agent.v1.Stores.unhealthy:type_name -> mooring.agent.v1.Store
-	177, // 133: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
-	176, // 134: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
-	163, // 135: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
-	176, // 136: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
-	176, // 137: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
-	158, // 138: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
+	187, // 133: mooring.agent.v1.ActiveProbe.ended:type_name -> google.protobuf.Timestamp
+	186, // 134: mooring.agent.v1.ActiveProbe.took:type_name -> google.protobuf.Duration
+	173, // 135: mooring.agent.v1.ActiveProbe.failures:type_name -> mooring.agent.v1.ActiveProbe.FailuresEntry
+	186, // 136: mooring.agent.v1.Traffic.blocked:type_name -> google.protobuf.Duration
+	186, // 137: mooring.agent.v1.Traffic.slow_threshold:type_name -> google.protobuf.Duration
+	168, // 138: mooring.agent.v1.Traffic.unread:type_name -> mooring.agent.v1.Unread
 	69,  // 139: mooring.agent.v1.Traffic.time_split:type_name -> mooring.agent.v1.TimeSplit
-	176, // 140: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
-	176, // 141: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
-	176, // 142: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
-	176, // 143: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
-	176, // 144: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
-	176, // 145: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
-	176, // 146: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
-	176, // 147: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
-	176, // 148: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
-	164, // 149: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
+	186, // 140: mooring.agent.v1.TimeSplit.cpu:type_name -> google.protobuf.Duration
+	186, // 141: mooring.agent.v1.TimeSplit.run_queue:type_name -> google.protobuf.Duration
+	186, // 142: mooring.agent.v1.TimeSplit.disk:type_name -> google.protobuf.Duration
+	186, // 143: mooring.agent.v1.TimeSplit.client:type_name -> google.protobuf.Duration
+	186, // 144: mooring.agent.v1.TimeSplit.asleep:type_name -> google.protobuf.Duration
+	186, // 145: mooring.agent.v1.TimeSplit.unattributed:type_name -> google.protobuf.Duration
+	186, // 146: mooring.agent.v1.TimeSplit.queued:type_name -> google.protobuf.Duration
+	186, // 147: mooring.agent.v1.RunningStatement.age:type_name -> google.protobuf.Duration
+	186, // 148: mooring.agent.v1.Distribution.sum:type_name -> google.protobuf.Duration
+	174, // 149: mooring.agent.v1.Distribution.native:type_name -> mooring.agent.v1.Distribution.NativeEntry
 	71,  // 150: mooring.agent.v1.Transactions.duration:type_name -> mooring.agent.v1.Distribution
-	176, // 151: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
-	176, // 152: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
+	186, // 151: mooring.agent.v1.OpenWork.oldest_transaction:type_name -> google.protobuf.Duration
+	186, // 152: mooring.agent.v1.OpenWork.oldest_request:type_name -> google.protobuf.Duration
 	70,  // 153: mooring.agent.v1.OpenWork.running:type_name -> mooring.agent.v1.RunningStatement
-	177, // 154: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
+	187, // 154: mooring.agent.v1.Digest.since:type_name -> google.protobuf.Timestamp
 	71,  // 155: mooring.agent.v1.Digest.duration:type_name -> mooring.agent.v1.Distribution
 	69,  // 156: mooring.agent.v1.Digest.time_split:type_name -> mooring.agent.v1.TimeSplit
-	176, // 157: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
-	177, // 158: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
+	186, // 157: mooring.agent.v1.SessionsPolicy.long_transaction:type_name -> google.protobuf.Duration
+	187, // 158: mooring.agent.v1.SessionsReply.time:type_name -> google.protobuf.Timestamp
 	81,  // 159: mooring.agent.v1.SessionsReply.sessions:type_name -> mooring.agent.v1.Session
 	82,  // 160: mooring.agent.v1.SessionsReply.blocking:type_name -> mooring.agent.v1.Blocking
 	84,  // 161: mooring.agent.v1.SessionsReply.load:type_name -> mooring.agent.v1.SessionLoad
-	176, // 162: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
+	186, // 162: mooring.agent.v1.SessionsReply.load_period:type_name -> google.protobuf.Duration
 	79,  // 163: mooring.agent.v1.SessionsReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	176, // 164: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
+	186, // 164: mooring.agent.v1.EndedConnections.period:type_name -> google.protobuf.Duration
 	80,  // 165: mooring.agent.v1.EndedConnections.clients:type_name -> mooring.agent.v1.ClientOutcome
-	176, // 166: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
-	176, // 167: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
-	177, // 168: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
+	186, // 166: mooring.agent.v1.Session.age:type_name -> google.protobuf.Duration
+	186, // 167: mooring.agent.v1.Session.transaction_age:type_name -> google.protobuf.Duration
+	187, // 168: mooring.agent.v1.Blocking.time:type_name -> google.protobuf.Timestamp
 	83,  // 169: mooring.agent.v1.Blocking.chain:type_name -> mooring.agent.v1.ChainLink
 	81,  // 170: mooring.agent.v1.ChainLink.session:type_name -> mooring.agent.v1.Session
-	177, // 171: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
-	176, // 172: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
-	176, // 173: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
-	176, // 174: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
+	187, // 171: mooring.agent.v1.Record.time:type_name -> google.protobuf.Timestamp
+	186, // 172: mooring.agent.v1.Record.duration:type_name -> google.protobuf.Duration
+	186, // 173: mooring.agent.v1.Record.first_byte:type_name -> google.protobuf.Duration
+	186, // 174: mooring.agent.v1.Record.blocked:type_name -> google.protobuf.Duration
 	69,  // 175: mooring.agent.v1.Record.time_split:type_name -> mooring.agent.v1.TimeSplit
-	177, // 176: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
-	165, // 177: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
-	176, // 178: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
-	176, // 179: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
-	166, // 180: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
-	176, // 181: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
-	167, // 182: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
-	177, // 183: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
-	177, // 184: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
-	177, // 185: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
-	177, // 186: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
-	176, // 187: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
+	187, // 176: mooring.agent.v1.Record.since:type_name -> google.protobuf.Timestamp
+	175, // 177: mooring.agent.v1.Record.tags:type_name -> mooring.agent.v1.Record.TagsEntry
+	186, // 178: mooring.agent.v1.Resources.cpu_usage:type_name -> google.protobuf.Duration
+	186, // 179: mooring.agent.v1.Resources.cpu_throttled:type_name -> google.protobuf.Duration
+	176, // 180: mooring.agent.v1.Resources.node_bytes:type_name -> mooring.agent.v1.Resources.NodeBytesEntry
+	186, // 181: mooring.agent.v1.Operation.sum:type_name -> google.protobuf.Duration
+	177, // 182: mooring.agent.v1.Fault.params:type_name -> mooring.agent.v1.Fault.ParamsEntry
+	187, // 183: mooring.agent.v1.Fault.started:type_name -> google.protobuf.Timestamp
+	187, // 184: mooring.agent.v1.Fault.deadline:type_name -> google.protobuf.Timestamp
+	187, // 185: mooring.agent.v1.Fault.ended:type_name -> google.protobuf.Timestamp
+	187, // 186: mooring.agent.v1.Fault.lease_until:type_name -> google.protobuf.Timestamp
+	186, // 187: mooring.agent.v1.Collector.duration:type_name -> google.protobuf.Duration
 	93,  // 188: mooring.agent.v1.NumaNode.huge_pages:type_name -> mooring.agent.v1.HugePages
-	168, // 189: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
-	177, // 190: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
+	178, // 189: mooring.agent.v1.Probe.lost:type_name -> mooring.agent.v1.Probe.LostEntry
+	187, // 190: mooring.agent.v1.CountersReply.time:type_name -> google.protobuf.Timestamp
 	94,  // 191: mooring.agent.v1.CountersReply.probe:type_name -> mooring.agent.v1.Probe
 	97,  // 192: mooring.agent.v1.CountersReply.instances:type_name -> mooring.agent.v1.Counters
 	101, // 193: mooring.agent.v1.Counters.total:type_name -> mooring.agent.v1.CountedCalls
-	176, // 194: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
-	176, // 195: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
+	186, // 194: mooring.agent.v1.Counters.oldest_in_flight:type_name -> google.protobuf.Duration
+	186, // 195: mooring.agent.v1.Counters.oldest_transaction:type_name -> google.protobuf.Duration
 	103, // 196: mooring.agent.v1.Counters.digests:type_name -> mooring.agent.v1.CountedDigest
-	169, // 197: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
-	176, // 198: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
-	170, // 199: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
+	179, // 197: mooring.agent.v1.Counters.error_codes:type_name -> mooring.agent.v1.Counters.ErrorCodesEntry
+	186, // 198: mooring.agent.v1.Counters.cpu_used:type_name -> google.protobuf.Duration
+	180, // 199: mooring.agent.v1.Counters.waits:type_name -> mooring.agent.v1.Counters.WaitsEntry
 	104, // 200: mooring.agent.v1.Counters.fsync:type_name -> mooring.agent.v1.CountedLatency
 	104, // 201: mooring.agent.v1.Counters.block:type_name -> mooring.agent.v1.CountedLatency
 	105, // 202: mooring.agent.v1.Counters.replication:type_name -> mooring.agent.v1.CountedReplication
 	100, // 203: mooring.agent.v1.Counters.lately:type_name -> mooring.agent.v1.CountedLately
-	158, // 204: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
+	168, // 204: mooring.agent.v1.Counters.unread:type_name -> mooring.agent.v1.Unread
 	70,  // 205: mooring.agent.v1.Counters.running:type_name -> mooring.agent.v1.RunningStatement
 	98,  // 206: mooring.agent.v1.Counters.templates:type_name -> mooring.agent.v1.CountedTemplate
 	79,  // 207: mooring.agent.v1.Counters.ended:type_name -> mooring.agent.v1.EndedConnections
-	177, // 208: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
-	176, // 209: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
-	176, // 210: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
+	187, // 208: mooring.agent.v1.CountedTemplate.since:type_name -> google.protobuf.Timestamp
+	186, // 209: mooring.agent.v1.CountedTemplate.busy:type_name -> google.protobuf.Duration
+	186, // 210: mooring.agent.v1.CountedTemplate.idle:type_name -> google.protobuf.Duration
 	99,  // 211: mooring.agent.v1.CountedTemplate.steps:type_name -> mooring.agent.v1.CountedStep
-	176, // 212: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
-	176, // 213: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
-	176, // 214: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
-	171, // 215: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
-	176, // 216: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
+	186, // 212: mooring.agent.v1.CountedStep.busy:type_name -> google.protobuf.Duration
+	186, // 213: mooring.agent.v1.CountedStep.idle:type_name -> google.protobuf.Duration
+	186, // 214: mooring.agent.v1.CountedLately.length:type_name -> google.protobuf.Duration
+	181, // 215: mooring.agent.v1.CountedLately.waits:type_name -> mooring.agent.v1.CountedLately.WaitsEntry
+	186, // 216: mooring.agent.v1.CountedCalls.busy:type_name -> google.protobuf.Duration
 	102, // 217: mooring.agent.v1.CountedCalls.histogram:type_name -> mooring.agent.v1.CountedHistogram
 	69,  // 218: mooring.agent.v1.CountedCalls.time_split:type_name -> mooring.agent.v1.TimeSplit
 	69,  // 219: mooring.agent.v1.CountedCalls.load:type_name -> mooring.agent.v1.TimeSplit
-	172, // 220: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
+	182, // 220: mooring.agent.v1.CountedHistogram.buckets:type_name -> mooring.agent.v1.CountedHistogram.BucketsEntry
 	101, // 221: mooring.agent.v1.CountedDigest.counts:type_name -> mooring.agent.v1.CountedCalls
-	176, // 222: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
+	186, // 222: mooring.agent.v1.CountedLatency.sum:type_name -> google.protobuf.Duration
 	102, // 223: mooring.agent.v1.CountedLatency.histogram:type_name -> mooring.agent.v1.CountedHistogram
-	176, // 224: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
-	176, // 225: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
-	177, // 226: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
-	177, // 227: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
-	176, // 228: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
+	186, // 224: mooring.agent.v1.CountedReplication.delay:type_name -> google.protobuf.Duration
+	186, // 225: mooring.agent.v1.ExplainRequest.since:type_name -> google.protobuf.Duration
+	187, // 226: mooring.agent.v1.ExplainReply.from:type_name -> google.protobuf.Timestamp
+	187, // 227: mooring.agent.v1.ExplainReply.to:type_name -> google.protobuf.Timestamp
+	186, // 228: mooring.agent.v1.ExplainReply.history:type_name -> google.protobuf.Duration
 	108, // 229: mooring.agent.v1.ExplainReply.findings:type_name -> mooring.agent.v1.Finding
 	125, // 230: mooring.agent.v1.ExplainReply.changes:type_name -> mooring.agent.v1.RecordedChange
 	112, // 231: mooring.agent.v1.ExplainReply.verdict:type_name -> mooring.agent.v1.Verdict
-	177, // 232: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	177, // 233: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
+	187, // 232: mooring.agent.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	187, // 233: mooring.agent.v1.Finding.until:type_name -> google.protobuf.Timestamp
 	82,  // 234: mooring.agent.v1.Finding.blocking:type_name -> mooring.agent.v1.Blocking
 	109, // 235: mooring.agent.v1.Finding.cause:type_name -> mooring.agent.v1.FindingCause
 	110, // 236: mooring.agent.v1.Finding.advice:type_name -> mooring.agent.v1.AdviceStep
-	177, // 237: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
+	187, // 237: mooring.agent.v1.Finding.recovered:type_name -> google.protobuf.Timestamp
 	108, // 238: mooring.agent.v1.Diagnosis.findings:type_name -> mooring.agent.v1.Finding
 	112, // 239: mooring.agent.v1.Diagnosis.verdict:type_name -> mooring.agent.v1.Verdict
-	176, // 240: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
+	186, // 240: mooring.agent.v1.Alerting.latency:type_name -> google.protobuf.Duration
 	115, // 241: mooring.agent.v1.Alerting.thresholds:type_name -> mooring.agent.v1.AlertThresholds
-	176, // 242: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
-	177, // 243: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
-	177, // 244: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
+	186, // 242: mooring.agent.v1.DiagnoseRequest.since:type_name -> google.protobuf.Duration
+	187, // 243: mooring.agent.v1.DiagnoseRequest.until:type_name -> google.protobuf.Timestamp
+	187, // 244: mooring.agent.v1.DiagnoseRequest.not_before:type_name -> google.protobuf.Timestamp
 	117, // 245: mooring.agent.v1.DiagnoseRequest.timeline:type_name -> mooring.agent.v1.TimelineRequest
-	153, // 246: mooring.agent.v1.Timeline.steps:type_name -> mooring.agent.v1.HistoryStep
-	103, // 247: mooring.agent.v1.Timeline.statements:type_name -> mooring.agent.v1.CountedDigest
-	125, // 248: mooring.agent.v1.Timeline.changes:type_name -> mooring.agent.v1.RecordedChange
-	120, // 249: mooring.agent.v1.StepDetail.total:type_name -> mooring.agent.v1.StepCost
-	120, // 250: mooring.agent.v1.StepDetail.statements:type_name -> mooring.agent.v1.StepCost
-	107, // 251: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
-	153, // 252: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	127, // 253: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
-	96,  // 254: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
-	96,  // 255: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
-	123, // 256: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
-	84,  // 257: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
-	122, // 258: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
-	79,  // 259: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
-	74,  // 260: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
-	118, // 261: mooring.agent.v1.DiagnoseReply.timeline:type_name -> mooring.agent.v1.Timeline
-	176, // 262: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
-	176, // 263: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
-	124, // 264: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
-	177, // 265: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
-	108, // 266: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
-	82,  // 267: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
-	177, // 268: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
-	177, // 269: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
-	177, // 270: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
-	176, // 271: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
-	69,  // 272: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 273: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
-	176, // 274: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
-	177, // 275: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
-	130, // 276: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
-	131, // 277: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
-	134, // 278: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
-	176, // 279: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
-	177, // 280: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
-	177, // 281: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
-	139, // 282: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
-	138, // 283: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
-	137, // 284: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
-	177, // 285: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	177, // 286: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	176, // 287: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
-	150, // 288: mooring.agent.v1.HistoryRequest.crash_loss:type_name -> mooring.agent.v1.CrashLossRequest
-	176, // 289: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
-	101, // 290: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
-	103, // 291: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
-	144, // 292: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
-	147, // 293: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
-	147, // 294: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
-	176, // 295: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
-	176, // 296: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
-	108, // 297: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
-	146, // 298: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
-	176, // 299: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
-	176, // 300: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
-	176, // 301: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
-	177, // 302: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
-	153, // 303: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
-	108, // 304: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
-	152, // 305: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
-	60,  // 306: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
-	143, // 307: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
-	64,  // 308: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
-	149, // 309: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
-	151, // 310: mooring.agent.v1.HistoryReply.crash_loss:type_name -> mooring.agent.v1.CrashLoss
-	180, // 311: mooring.agent.v1.CrashLossRequest.exemptions:type_name -> mooring.agent.v1.CheckExemption
-	177, // 312: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
-	177, // 313: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
-	177, // 314: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
-	176, // 315: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
-	176, // 316: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
-	176, // 317: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
-	173, // 318: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
-	176, // 319: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
-	174, // 320: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
-	105, // 321: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
-	158, // 322: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
-	154, // 323: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
-	176, // 324: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
-	69,  // 325: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
-	69,  // 326: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
-	176, // 327: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
-	119, // 328: mooring.agent.v1.HistoryStep.detail:type_name -> mooring.agent.v1.StepDetail
-	176, // 329: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
-	155, // 330: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
-	176, // 331: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
-	175, // 332: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
-	26,  // 333: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
-	57,  // 334: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
-	176, // 335: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
-	176, // 336: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
-	176, // 337: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
-	1,   // 338: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
-	37,  // 339: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
-	38,  // 340: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
-	39,  // 341: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
-	95,  // 342: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
-	106, // 343: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
-	77,  // 344: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
-	128, // 345: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
-	132, // 346: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
-	135, // 347: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
-	142, // 348: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
-	116, // 349: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
-	85,  // 350: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
-	181, // 351: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
-	140, // 352: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
-	156, // 353: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
-	4,   // 354: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
-	182, // 355: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
-	54,  // 356: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
-	18,  // 357: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
-	41,  // 358: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
-	41,  // 359: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
-	40,  // 360: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
-	96,  // 361: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
-	107, // 362: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
-	78,  // 363: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
-	129, // 364: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
-	133, // 365: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
-	136, // 366: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
-	148, // 367: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
-	121, // 368: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
-	86,  // 369: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
-	183, // 370: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
-	141, // 371: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
-	157, // 372: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
-	5,   // 373: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
-	184, // 374: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
-	55,  // 375: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
-	357, // [357:376] is the sub-list for method output_type
-	338, // [338:357] is the sub-list for method input_type
-	338, // [338:338] is the sub-list for extension type_name
-	338, // [338:338] is the sub-list for extension extendee
-	0,   // [0:338] is the sub-list for field type_name
+	155, // 246: mooring.agent.v1.TimelineRequest.window:type_name -> mooring.agent.v1.PodWindow
+	163, // 247: mooring.agent.v1.Timeline.steps:type_name -> mooring.agent.v1.HistoryStep
+	103, // 248: mooring.agent.v1.Timeline.statements:type_name -> mooring.agent.v1.CountedDigest
+	125, // 249: mooring.agent.v1.Timeline.changes:type_name -> mooring.agent.v1.RecordedChange
+	120, // 250: mooring.agent.v1.StepDetail.total:type_name -> mooring.agent.v1.StepCost
+	120, // 251: mooring.agent.v1.StepDetail.statements:type_name -> mooring.agent.v1.StepCost
+	107, // 252: mooring.agent.v1.DiagnoseReply.explain:type_name -> mooring.agent.v1.ExplainReply
+	163, // 253: mooring.agent.v1.DiagnoseReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	127, // 254: mooring.agent.v1.DiagnoseReply.digests:type_name -> mooring.agent.v1.DigestLoad
+	96,  // 255: mooring.agent.v1.DiagnoseReply.counters:type_name -> mooring.agent.v1.CountersReply
+	96,  // 256: mooring.agent.v1.DiagnoseReply.counters_before:type_name -> mooring.agent.v1.CountersReply
+	123, // 257: mooring.agent.v1.DiagnoseReply.incidents:type_name -> mooring.agent.v1.Incidents
+	84,  // 258: mooring.agent.v1.DiagnoseReply.load:type_name -> mooring.agent.v1.SessionLoad
+	122, // 259: mooring.agent.v1.DiagnoseReply.transactions:type_name -> mooring.agent.v1.TransactionLoad
+	79,  // 260: mooring.agent.v1.DiagnoseReply.ended:type_name -> mooring.agent.v1.EndedConnections
+	74,  // 261: mooring.agent.v1.DiagnoseReply.error_log:type_name -> mooring.agent.v1.ErrorCount
+	118, // 262: mooring.agent.v1.DiagnoseReply.timeline:type_name -> mooring.agent.v1.Timeline
+	186, // 263: mooring.agent.v1.TransactionLoad.in_database:type_name -> google.protobuf.Duration
+	186, // 264: mooring.agent.v1.TransactionLoad.in_application:type_name -> google.protobuf.Duration
+	124, // 265: mooring.agent.v1.Incidents.items:type_name -> mooring.agent.v1.Incident
+	187, // 266: mooring.agent.v1.Incidents.since:type_name -> google.protobuf.Timestamp
+	108, // 267: mooring.agent.v1.Incident.finding:type_name -> mooring.agent.v1.Finding
+	82,  // 268: mooring.agent.v1.Incident.blocking:type_name -> mooring.agent.v1.Blocking
+	187, // 269: mooring.agent.v1.RecordedChange.time:type_name -> google.protobuf.Timestamp
+	187, // 270: mooring.agent.v1.FormerInstance.since:type_name -> google.protobuf.Timestamp
+	187, // 271: mooring.agent.v1.FormerInstance.until:type_name -> google.protobuf.Timestamp
+	186, // 272: mooring.agent.v1.DigestLoad.mean:type_name -> google.protobuf.Duration
+	69,  // 273: mooring.agent.v1.DigestLoad.time_split:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 274: mooring.agent.v1.DigestLoad.load_split:type_name -> mooring.agent.v1.TimeSplit
+	186, // 275: mooring.agent.v1.DigestLoad.p99:type_name -> google.protobuf.Duration
+	187, // 276: mooring.agent.v1.ProfileReply.time:type_name -> google.protobuf.Timestamp
+	130, // 277: mooring.agent.v1.ProfileReply.resources:type_name -> mooring.agent.v1.ProfiledResource
+	131, // 278: mooring.agent.v1.ProfiledResource.hours:type_name -> mooring.agent.v1.ProfiledHour
+	134, // 279: mooring.agent.v1.PlanReply.moves:type_name -> mooring.agent.v1.PlannedMove
+	186, // 280: mooring.agent.v1.PlannedMove.takes:type_name -> google.protobuf.Duration
+	187, // 281: mooring.agent.v1.PlannedMove.quiet_from:type_name -> google.protobuf.Timestamp
+	187, // 282: mooring.agent.v1.AdviseReply.time:type_name -> google.protobuf.Timestamp
+	139, // 283: mooring.agent.v1.AdviseReply.advice:type_name -> mooring.agent.v1.Advice
+	138, // 284: mooring.agent.v1.AdviseReply.young:type_name -> mooring.agent.v1.YoungProfile
+	137, // 285: mooring.agent.v1.AdviseReply.together:type_name -> mooring.agent.v1.NeedTogether
+	187, // 286: mooring.agent.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	187, // 287: mooring.agent.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	186, // 288: mooring.agent.v1.HistoryRequest.watch_promotion:type_name -> google.protobuf.Duration
+	160, // 289: mooring.agent.v1.HistoryRequest.crash_loss:type_name -> mooring.agent.v1.CrashLossRequest
+	186, // 290: mooring.agent.v1.Workload.length:type_name -> google.protobuf.Duration
+	101, // 291: mooring.agent.v1.Workload.total:type_name -> mooring.agent.v1.CountedCalls
+	103, // 292: mooring.agent.v1.Workload.digests:type_name -> mooring.agent.v1.CountedDigest
+	144, // 293: mooring.agent.v1.Workload.backends:type_name -> mooring.agent.v1.Backend
+	147, // 294: mooring.agent.v1.Layers.gateways:type_name -> mooring.agent.v1.LayerMember
+	147, // 295: mooring.agent.v1.Layers.data_nodes:type_name -> mooring.agent.v1.LayerMember
+	186, // 296: mooring.agent.v1.Layers.gateway_mean:type_name -> google.protobuf.Duration
+	186, // 297: mooring.agent.v1.Layers.data_mean:type_name -> google.protobuf.Duration
+	108, // 298: mooring.agent.v1.Layers.findings:type_name -> mooring.agent.v1.Finding
+	146, // 299: mooring.agent.v1.Layers.statements:type_name -> mooring.agent.v1.LayerStatement
+	186, // 300: mooring.agent.v1.LayerStatement.gateway_mean:type_name -> google.protobuf.Duration
+	186, // 301: mooring.agent.v1.LayerStatement.data_mean:type_name -> google.protobuf.Duration
+	186, // 302: mooring.agent.v1.LayerMember.mean:type_name -> google.protobuf.Duration
+	187, // 303: mooring.agent.v1.HistoryReply.remembered:type_name -> google.protobuf.Timestamp
+	163, // 304: mooring.agent.v1.HistoryReply.steps:type_name -> mooring.agent.v1.HistoryStep
+	108, // 305: mooring.agent.v1.HistoryReply.findings:type_name -> mooring.agent.v1.Finding
+	162, // 306: mooring.agent.v1.HistoryReply.roles:type_name -> mooring.agent.v1.RoleStep
+	60,  // 307: mooring.agent.v1.HistoryReply.probe:type_name -> mooring.agent.v1.Active
+	143, // 308: mooring.agent.v1.HistoryReply.workload:type_name -> mooring.agent.v1.Workload
+	64,  // 309: mooring.agent.v1.HistoryReply.stores:type_name -> mooring.agent.v1.Stores
+	159, // 310: mooring.agent.v1.HistoryReply.persistence:type_name -> mooring.agent.v1.Persistence
+	161, // 311: mooring.agent.v1.HistoryReply.crash_loss:type_name -> mooring.agent.v1.CrashLoss
+	187, // 312: mooring.agent.v1.BaselineRequest.until:type_name -> google.protobuf.Timestamp
+	186, // 313: mooring.agent.v1.WatchPromotionRequest.duration:type_name -> google.protobuf.Duration
+	186, // 314: mooring.agent.v1.PodWindow.since:type_name -> google.protobuf.Duration
+	187, // 315: mooring.agent.v1.PodWindow.until:type_name -> google.protobuf.Timestamp
+	187, // 316: mooring.agent.v1.PodWindow.not_before:type_name -> google.protobuf.Timestamp
+	155, // 317: mooring.agent.v1.PodCountersRequest.window:type_name -> mooring.agent.v1.PodWindow
+	96,  // 318: mooring.agent.v1.PodCountersReply.counters:type_name -> mooring.agent.v1.CountersReply
+	96,  // 319: mooring.agent.v1.PodCountersReply.before:type_name -> mooring.agent.v1.CountersReply
+	155, // 320: mooring.agent.v1.ListIncidentsRequest.window:type_name -> mooring.agent.v1.PodWindow
+	190, // 321: mooring.agent.v1.CrashLossRequest.exemptions:type_name -> mooring.agent.v1.CheckExemption
+	187, // 322: mooring.agent.v1.RoleStep.since:type_name -> google.protobuf.Timestamp
+	187, // 323: mooring.agent.v1.RoleStep.after:type_name -> google.protobuf.Timestamp
+	187, // 324: mooring.agent.v1.HistoryStep.start:type_name -> google.protobuf.Timestamp
+	186, // 325: mooring.agent.v1.HistoryStep.length:type_name -> google.protobuf.Duration
+	186, // 326: mooring.agent.v1.HistoryStep.p50:type_name -> google.protobuf.Duration
+	186, // 327: mooring.agent.v1.HistoryStep.p99:type_name -> google.protobuf.Duration
+	183, // 328: mooring.agent.v1.HistoryStep.error_codes:type_name -> mooring.agent.v1.HistoryStep.ErrorCodesEntry
+	186, // 329: mooring.agent.v1.HistoryStep.cpu_used:type_name -> google.protobuf.Duration
+	184, // 330: mooring.agent.v1.HistoryStep.waits:type_name -> mooring.agent.v1.HistoryStep.WaitsEntry
+	105, // 331: mooring.agent.v1.HistoryStep.replication:type_name -> mooring.agent.v1.CountedReplication
+	168, // 332: mooring.agent.v1.HistoryStep.unread:type_name -> mooring.agent.v1.Unread
+	164, // 333: mooring.agent.v1.HistoryStep.peer_traffic:type_name -> mooring.agent.v1.PeerTraffic
+	186, // 334: mooring.agent.v1.HistoryStep.oldest_running:type_name -> google.protobuf.Duration
+	69,  // 335: mooring.agent.v1.HistoryStep.load:type_name -> mooring.agent.v1.TimeSplit
+	69,  // 336: mooring.agent.v1.HistoryStep.time_split:type_name -> mooring.agent.v1.TimeSplit
+	186, // 337: mooring.agent.v1.HistoryStep.mean:type_name -> google.protobuf.Duration
+	119, // 338: mooring.agent.v1.HistoryStep.detail:type_name -> mooring.agent.v1.StepDetail
+	186, // 339: mooring.agent.v1.PeerTraffic.polled:type_name -> google.protobuf.Duration
+	165, // 340: mooring.agent.v1.PeerTraffic.peers:type_name -> mooring.agent.v1.Peer
+	186, // 341: mooring.agent.v1.Peer.round_trip:type_name -> google.protobuf.Duration
+	185, // 342: mooring.agent.v1.WhereReply.shares:type_name -> mooring.agent.v1.WhereReply.SharesEntry
+	26,  // 343: mooring.agent.v1.StatusReply.PodMemoryEntry.value:type_name -> mooring.agent.v1.PodMemory
+	57,  // 344: mooring.agent.v1.SetComparisonsRequest.ByInstanceEntry.value:type_name -> mooring.agent.v1.ShardComparison
+	186, // 345: mooring.agent.v1.Counters.WaitsEntry.value:type_name -> google.protobuf.Duration
+	186, // 346: mooring.agent.v1.CountedLately.WaitsEntry.value:type_name -> google.protobuf.Duration
+	186, // 347: mooring.agent.v1.HistoryStep.WaitsEntry.value:type_name -> google.protobuf.Duration
+	1,   // 348: mooring.agent.v1.Agent.Apply:input_type -> mooring.agent.v1.ApplyRequest
+	37,  // 349: mooring.agent.v1.Agent.Status:input_type -> mooring.agent.v1.StatusRequest
+	38,  // 350: mooring.agent.v1.Agent.Watch:input_type -> mooring.agent.v1.WatchRequest
+	39,  // 351: mooring.agent.v1.Agent.Capabilities:input_type -> mooring.agent.v1.CapabilitiesRequest
+	95,  // 352: mooring.agent.v1.Agent.Counters:input_type -> mooring.agent.v1.CountersRequest
+	106, // 353: mooring.agent.v1.Agent.Explain:input_type -> mooring.agent.v1.ExplainRequest
+	77,  // 354: mooring.agent.v1.Agent.Sessions:input_type -> mooring.agent.v1.SessionsRequest
+	128, // 355: mooring.agent.v1.Agent.Profile:input_type -> mooring.agent.v1.ProfileRequest
+	132, // 356: mooring.agent.v1.Agent.Plan:input_type -> mooring.agent.v1.PlanRequest
+	135, // 357: mooring.agent.v1.Agent.Advise:input_type -> mooring.agent.v1.AdviseRequest
+	142, // 358: mooring.agent.v1.Agent.History:input_type -> mooring.agent.v1.HistoryRequest
+	151, // 359: mooring.agent.v1.Agent.Baseline:input_type -> mooring.agent.v1.BaselineRequest
+	153, // 360: mooring.agent.v1.Agent.WatchPromotion:input_type -> mooring.agent.v1.WatchPromotionRequest
+	149, // 361: mooring.agent.v1.Agent.ReadStores:input_type -> mooring.agent.v1.InstanceRequest
+	149, // 362: mooring.agent.v1.Agent.CheckPersistence:input_type -> mooring.agent.v1.InstanceRequest
+	160, // 363: mooring.agent.v1.Agent.CheckCrashLoss:input_type -> mooring.agent.v1.CrashLossRequest
+	149, // 364: mooring.agent.v1.Agent.FindBackup:input_type -> mooring.agent.v1.InstanceRequest
+	116, // 365: mooring.agent.v1.Agent.Diagnose:input_type -> mooring.agent.v1.DiagnoseRequest
+	156, // 366: mooring.agent.v1.Agent.PodCounters:input_type -> mooring.agent.v1.PodCountersRequest
+	158, // 367: mooring.agent.v1.Agent.ListIncidents:input_type -> mooring.agent.v1.ListIncidentsRequest
+	117, // 368: mooring.agent.v1.Agent.ReadTimeline:input_type -> mooring.agent.v1.TimelineRequest
+	85,  // 369: mooring.agent.v1.Agent.Records:input_type -> mooring.agent.v1.RecordsRequest
+	191, // 370: mooring.agent.v1.Agent.CheckLogin:input_type -> mooring.agent.v1.CheckLoginRequest
+	140, // 371: mooring.agent.v1.Agent.Reach:input_type -> mooring.agent.v1.ReachRequest
+	166, // 372: mooring.agent.v1.Agent.Where:input_type -> mooring.agent.v1.WhereRequest
+	4,   // 373: mooring.agent.v1.Agent.Metrics:input_type -> mooring.agent.v1.MetricsRequest
+	192, // 374: mooring.agent.v1.Agent.IndexWorkload:input_type -> mooring.agent.v1.IndexWorkloadRequest
+	54,  // 375: mooring.agent.v1.Shards.SetComparisons:input_type -> mooring.agent.v1.SetComparisonsRequest
+	18,  // 376: mooring.agent.v1.Agent.Apply:output_type -> mooring.agent.v1.ApplyReply
+	41,  // 377: mooring.agent.v1.Agent.Status:output_type -> mooring.agent.v1.StatusReply
+	41,  // 378: mooring.agent.v1.Agent.Watch:output_type -> mooring.agent.v1.StatusReply
+	40,  // 379: mooring.agent.v1.Agent.Capabilities:output_type -> mooring.agent.v1.CapabilitiesReply
+	96,  // 380: mooring.agent.v1.Agent.Counters:output_type -> mooring.agent.v1.CountersReply
+	107, // 381: mooring.agent.v1.Agent.Explain:output_type -> mooring.agent.v1.ExplainReply
+	78,  // 382: mooring.agent.v1.Agent.Sessions:output_type -> mooring.agent.v1.SessionsReply
+	129, // 383: mooring.agent.v1.Agent.Profile:output_type -> mooring.agent.v1.ProfileReply
+	133, // 384: mooring.agent.v1.Agent.Plan:output_type -> mooring.agent.v1.PlanReply
+	136, // 385: mooring.agent.v1.Agent.Advise:output_type -> mooring.agent.v1.AdviseReply
+	148, // 386: mooring.agent.v1.Agent.History:output_type -> mooring.agent.v1.HistoryReply
+	152, // 387: mooring.agent.v1.Agent.Baseline:output_type -> mooring.agent.v1.BaselineReply
+	154, // 388: mooring.agent.v1.Agent.WatchPromotion:output_type -> mooring.agent.v1.WatchPromotionReply
+	64,  // 389: mooring.agent.v1.Agent.ReadStores:output_type -> mooring.agent.v1.Stores
+	159, // 390: mooring.agent.v1.Agent.CheckPersistence:output_type -> mooring.agent.v1.Persistence
+	161, // 391: mooring.agent.v1.Agent.CheckCrashLoss:output_type -> mooring.agent.v1.CrashLoss
+	150, // 392: mooring.agent.v1.Agent.FindBackup:output_type -> mooring.agent.v1.FindBackupReply
+	121, // 393: mooring.agent.v1.Agent.Diagnose:output_type -> mooring.agent.v1.DiagnoseReply
+	157, // 394: mooring.agent.v1.Agent.PodCounters:output_type -> mooring.agent.v1.PodCountersReply
+	123, // 395: mooring.agent.v1.Agent.ListIncidents:output_type -> mooring.agent.v1.Incidents
+	118, // 396: mooring.agent.v1.Agent.ReadTimeline:output_type -> mooring.agent.v1.Timeline
+	86,  // 397: mooring.agent.v1.Agent.Records:output_type -> mooring.agent.v1.Record
+	193, // 398: mooring.agent.v1.Agent.CheckLogin:output_type -> mooring.agent.v1.CheckLoginReply
+	141, // 399: mooring.agent.v1.Agent.Reach:output_type -> mooring.agent.v1.ReachReply
+	167, // 400: mooring.agent.v1.Agent.Where:output_type -> mooring.agent.v1.WhereReply
+	5,   // 401: mooring.agent.v1.Agent.Metrics:output_type -> mooring.agent.v1.MetricsReply
+	194, // 402: mooring.agent.v1.Agent.IndexWorkload:output_type -> mooring.agent.v1.IndexWorkloadReply
+	55,  // 403: mooring.agent.v1.Shards.SetComparisons:output_type -> mooring.agent.v1.SetComparisonsReply
+	376, // [376:404] is the sub-list for method output_type
+	348, // [348:376] is the sub-list for method input_type
+	348, // [348:348] is the sub-list for extension type_name
+	348, // [348:348] is the sub-list for extension extendee
+	0,   // [0:348] is the sub-list for field type_name
 }
 
 func init() { file_agent_proto_init() }
@@ -16742,17 +17360,17 @@ func file_agent_proto_init() {
 	file_agent_proto_msgTypes[118].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[126].OneofWrappers = []any{}
 	file_agent_proto_msgTypes[146].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[151].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[152].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[153].OneofWrappers = []any{}
-	file_agent_proto_msgTypes[156].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[161].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[162].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[163].OneofWrappers = []any{}
+	file_agent_proto_msgTypes[166].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_proto_rawDesc), len(file_agent_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   175,
+			NumMessages:   185,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

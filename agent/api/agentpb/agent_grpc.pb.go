@@ -28,24 +28,33 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Agent_Apply_FullMethodName         = "/mooring.agent.v1.Agent/Apply"
-	Agent_Status_FullMethodName        = "/mooring.agent.v1.Agent/Status"
-	Agent_Watch_FullMethodName         = "/mooring.agent.v1.Agent/Watch"
-	Agent_Capabilities_FullMethodName  = "/mooring.agent.v1.Agent/Capabilities"
-	Agent_Counters_FullMethodName      = "/mooring.agent.v1.Agent/Counters"
-	Agent_Explain_FullMethodName       = "/mooring.agent.v1.Agent/Explain"
-	Agent_Sessions_FullMethodName      = "/mooring.agent.v1.Agent/Sessions"
-	Agent_Profile_FullMethodName       = "/mooring.agent.v1.Agent/Profile"
-	Agent_Plan_FullMethodName          = "/mooring.agent.v1.Agent/Plan"
-	Agent_Advise_FullMethodName        = "/mooring.agent.v1.Agent/Advise"
-	Agent_History_FullMethodName       = "/mooring.agent.v1.Agent/History"
-	Agent_Diagnose_FullMethodName      = "/mooring.agent.v1.Agent/Diagnose"
-	Agent_Records_FullMethodName       = "/mooring.agent.v1.Agent/Records"
-	Agent_CheckLogin_FullMethodName    = "/mooring.agent.v1.Agent/CheckLogin"
-	Agent_Reach_FullMethodName         = "/mooring.agent.v1.Agent/Reach"
-	Agent_Where_FullMethodName         = "/mooring.agent.v1.Agent/Where"
-	Agent_Metrics_FullMethodName       = "/mooring.agent.v1.Agent/Metrics"
-	Agent_IndexWorkload_FullMethodName = "/mooring.agent.v1.Agent/IndexWorkload"
+	Agent_Apply_FullMethodName            = "/mooring.agent.v1.Agent/Apply"
+	Agent_Status_FullMethodName           = "/mooring.agent.v1.Agent/Status"
+	Agent_Watch_FullMethodName            = "/mooring.agent.v1.Agent/Watch"
+	Agent_Capabilities_FullMethodName     = "/mooring.agent.v1.Agent/Capabilities"
+	Agent_Counters_FullMethodName         = "/mooring.agent.v1.Agent/Counters"
+	Agent_Explain_FullMethodName          = "/mooring.agent.v1.Agent/Explain"
+	Agent_Sessions_FullMethodName         = "/mooring.agent.v1.Agent/Sessions"
+	Agent_Profile_FullMethodName          = "/mooring.agent.v1.Agent/Profile"
+	Agent_Plan_FullMethodName             = "/mooring.agent.v1.Agent/Plan"
+	Agent_Advise_FullMethodName           = "/mooring.agent.v1.Agent/Advise"
+	Agent_History_FullMethodName          = "/mooring.agent.v1.Agent/History"
+	Agent_Baseline_FullMethodName         = "/mooring.agent.v1.Agent/Baseline"
+	Agent_WatchPromotion_FullMethodName   = "/mooring.agent.v1.Agent/WatchPromotion"
+	Agent_ReadStores_FullMethodName       = "/mooring.agent.v1.Agent/ReadStores"
+	Agent_CheckPersistence_FullMethodName = "/mooring.agent.v1.Agent/CheckPersistence"
+	Agent_CheckCrashLoss_FullMethodName   = "/mooring.agent.v1.Agent/CheckCrashLoss"
+	Agent_FindBackup_FullMethodName       = "/mooring.agent.v1.Agent/FindBackup"
+	Agent_Diagnose_FullMethodName         = "/mooring.agent.v1.Agent/Diagnose"
+	Agent_PodCounters_FullMethodName      = "/mooring.agent.v1.Agent/PodCounters"
+	Agent_ListIncidents_FullMethodName    = "/mooring.agent.v1.Agent/ListIncidents"
+	Agent_ReadTimeline_FullMethodName     = "/mooring.agent.v1.Agent/ReadTimeline"
+	Agent_Records_FullMethodName          = "/mooring.agent.v1.Agent/Records"
+	Agent_CheckLogin_FullMethodName       = "/mooring.agent.v1.Agent/CheckLogin"
+	Agent_Reach_FullMethodName            = "/mooring.agent.v1.Agent/Reach"
+	Agent_Where_FullMethodName            = "/mooring.agent.v1.Agent/Where"
+	Agent_Metrics_FullMethodName          = "/mooring.agent.v1.Agent/Metrics"
+	Agent_IndexWorkload_FullMethodName    = "/mooring.agent.v1.Agent/IndexWorkload"
 )
 
 // AgentClient is the client API for Agent service.
@@ -77,9 +86,28 @@ type AgentClient interface {
 	// History returns the measurements and findings of one instance for a period within the last few hours. It fails if
 	// the agent has no history of the instance.
 	History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryReply, error)
-	// Diagnose is Explain or Counters for the users of one namespace. Neither its reply nor its errors
-	// name anything in another namespace.
+	// Baseline returns what was usual for an instance before a time. The instance may have stopped.
+	Baseline(ctx context.Context, in *BaselineRequest, opts ...grpc.CallOption) (*BaselineReply, error)
+	// WatchPromotion probes a replica several times a second for a while, so that a later history has the exact time of
+	// its promotion.
+	WatchPromotion(ctx context.Context, in *WatchPromotionRequest, opts ...grpc.CallOption) (*WatchPromotionReply, error)
+	// ReadStores asks a running instance of PD or TiDB for the stores of its cluster.
+	ReadStores(ctx context.Context, in *InstanceRequest, opts ...grpc.CallOption) (*Stores, error)
+	// CheckPersistence reports whether a running server would load its data again after a restart.
+	CheckPersistence(ctx context.Context, in *InstanceRequest, opts ...grpc.CallOption) (*Persistence, error)
+	// CheckCrashLoss reports what a running server would lose if it crashed now.
+	CheckCrashLoss(ctx context.Context, in *CrashLossRequest, opts ...grpc.CallOption) (*CrashLoss, error)
+	// FindBackup looks for a backup in progress on a running server. The agent may log in for it.
+	FindBackup(ctx context.Context, in *InstanceRequest, opts ...grpc.CallOption) (*FindBackupReply, error)
+	// Diagnose is Explain for the users of one namespace. Neither its reply nor its errors name anything in another
+	// namespace. That also holds for the next three methods.
 	Diagnose(ctx context.Context, in *DiagnoseRequest, opts ...grpc.CallOption) (*DiagnoseReply, error)
+	// PodCounters returns the current counters of a pod's instance, or two readings around a past window.
+	PodCounters(ctx context.Context, in *PodCountersRequest, opts ...grpc.CallOption) (*PodCountersReply, error)
+	// ListIncidents returns the incidents of a pod's instance in a window.
+	ListIncidents(ctx context.Context, in *ListIncidentsRequest, opts ...grpc.CallOption) (*Incidents, error)
+	// ReadTimeline returns the steps of a pod's instance in a window, for a comparison of periods.
+	ReadTimeline(ctx context.Context, in *TimelineRequest, opts ...grpc.CallOption) (*Timeline, error)
 	// Records streams slow, failed and audited statements and sessions, from the time of the call until the client
 	// disconnects. It fails while the statement probe is off, and is available only on the node's socket.
 	//
@@ -229,10 +257,100 @@ func (c *agentClient) History(ctx context.Context, in *HistoryRequest, opts ...g
 	return out, nil
 }
 
+func (c *agentClient) Baseline(ctx context.Context, in *BaselineRequest, opts ...grpc.CallOption) (*BaselineReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(BaselineReply)
+	err := c.cc.Invoke(ctx, Agent_Baseline_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) WatchPromotion(ctx context.Context, in *WatchPromotionRequest, opts ...grpc.CallOption) (*WatchPromotionReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(WatchPromotionReply)
+	err := c.cc.Invoke(ctx, Agent_WatchPromotion_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) ReadStores(ctx context.Context, in *InstanceRequest, opts ...grpc.CallOption) (*Stores, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Stores)
+	err := c.cc.Invoke(ctx, Agent_ReadStores_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) CheckPersistence(ctx context.Context, in *InstanceRequest, opts ...grpc.CallOption) (*Persistence, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Persistence)
+	err := c.cc.Invoke(ctx, Agent_CheckPersistence_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) CheckCrashLoss(ctx context.Context, in *CrashLossRequest, opts ...grpc.CallOption) (*CrashLoss, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CrashLoss)
+	err := c.cc.Invoke(ctx, Agent_CheckCrashLoss_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) FindBackup(ctx context.Context, in *InstanceRequest, opts ...grpc.CallOption) (*FindBackupReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FindBackupReply)
+	err := c.cc.Invoke(ctx, Agent_FindBackup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *agentClient) Diagnose(ctx context.Context, in *DiagnoseRequest, opts ...grpc.CallOption) (*DiagnoseReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DiagnoseReply)
 	err := c.cc.Invoke(ctx, Agent_Diagnose_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) PodCounters(ctx context.Context, in *PodCountersRequest, opts ...grpc.CallOption) (*PodCountersReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PodCountersReply)
+	err := c.cc.Invoke(ctx, Agent_PodCounters_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) ListIncidents(ctx context.Context, in *ListIncidentsRequest, opts ...grpc.CallOption) (*Incidents, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Incidents)
+	err := c.cc.Invoke(ctx, Agent_ListIncidents_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentClient) ReadTimeline(ctx context.Context, in *TimelineRequest, opts ...grpc.CallOption) (*Timeline, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Timeline)
+	err := c.cc.Invoke(ctx, Agent_ReadTimeline_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -337,9 +455,28 @@ type AgentServer interface {
 	// History returns the measurements and findings of one instance for a period within the last few hours. It fails if
 	// the agent has no history of the instance.
 	History(context.Context, *HistoryRequest) (*HistoryReply, error)
-	// Diagnose is Explain or Counters for the users of one namespace. Neither its reply nor its errors
-	// name anything in another namespace.
+	// Baseline returns what was usual for an instance before a time. The instance may have stopped.
+	Baseline(context.Context, *BaselineRequest) (*BaselineReply, error)
+	// WatchPromotion probes a replica several times a second for a while, so that a later history has the exact time of
+	// its promotion.
+	WatchPromotion(context.Context, *WatchPromotionRequest) (*WatchPromotionReply, error)
+	// ReadStores asks a running instance of PD or TiDB for the stores of its cluster.
+	ReadStores(context.Context, *InstanceRequest) (*Stores, error)
+	// CheckPersistence reports whether a running server would load its data again after a restart.
+	CheckPersistence(context.Context, *InstanceRequest) (*Persistence, error)
+	// CheckCrashLoss reports what a running server would lose if it crashed now.
+	CheckCrashLoss(context.Context, *CrashLossRequest) (*CrashLoss, error)
+	// FindBackup looks for a backup in progress on a running server. The agent may log in for it.
+	FindBackup(context.Context, *InstanceRequest) (*FindBackupReply, error)
+	// Diagnose is Explain for the users of one namespace. Neither its reply nor its errors name anything in another
+	// namespace. That also holds for the next three methods.
 	Diagnose(context.Context, *DiagnoseRequest) (*DiagnoseReply, error)
+	// PodCounters returns the current counters of a pod's instance, or two readings around a past window.
+	PodCounters(context.Context, *PodCountersRequest) (*PodCountersReply, error)
+	// ListIncidents returns the incidents of a pod's instance in a window.
+	ListIncidents(context.Context, *ListIncidentsRequest) (*Incidents, error)
+	// ReadTimeline returns the steps of a pod's instance in a window, for a comparison of periods.
+	ReadTimeline(context.Context, *TimelineRequest) (*Timeline, error)
 	// Records streams slow, failed and audited statements and sessions, from the time of the call until the client
 	// disconnects. It fails while the statement probe is off, and is available only on the node's socket.
 	//
@@ -403,8 +540,35 @@ func (UnimplementedAgentServer) Advise(context.Context, *AdviseRequest) (*Advise
 func (UnimplementedAgentServer) History(context.Context, *HistoryRequest) (*HistoryReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method History not implemented")
 }
+func (UnimplementedAgentServer) Baseline(context.Context, *BaselineRequest) (*BaselineReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Baseline not implemented")
+}
+func (UnimplementedAgentServer) WatchPromotion(context.Context, *WatchPromotionRequest) (*WatchPromotionReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method WatchPromotion not implemented")
+}
+func (UnimplementedAgentServer) ReadStores(context.Context, *InstanceRequest) (*Stores, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReadStores not implemented")
+}
+func (UnimplementedAgentServer) CheckPersistence(context.Context, *InstanceRequest) (*Persistence, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckPersistence not implemented")
+}
+func (UnimplementedAgentServer) CheckCrashLoss(context.Context, *CrashLossRequest) (*CrashLoss, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckCrashLoss not implemented")
+}
+func (UnimplementedAgentServer) FindBackup(context.Context, *InstanceRequest) (*FindBackupReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method FindBackup not implemented")
+}
 func (UnimplementedAgentServer) Diagnose(context.Context, *DiagnoseRequest) (*DiagnoseReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Diagnose not implemented")
+}
+func (UnimplementedAgentServer) PodCounters(context.Context, *PodCountersRequest) (*PodCountersReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method PodCounters not implemented")
+}
+func (UnimplementedAgentServer) ListIncidents(context.Context, *ListIncidentsRequest) (*Incidents, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListIncidents not implemented")
+}
+func (UnimplementedAgentServer) ReadTimeline(context.Context, *TimelineRequest) (*Timeline, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReadTimeline not implemented")
 }
 func (UnimplementedAgentServer) Records(*RecordsRequest, grpc.ServerStreamingServer[Record]) error {
 	return status.Error(codes.Unimplemented, "method Records not implemented")
@@ -636,6 +800,114 @@ func _Agent_History_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Agent_Baseline_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(BaselineRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).Baseline(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_Baseline_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).Baseline(ctx, req.(*BaselineRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_WatchPromotion_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WatchPromotionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).WatchPromotion(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_WatchPromotion_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).WatchPromotion(ctx, req.(*WatchPromotionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_ReadStores_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(InstanceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).ReadStores(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_ReadStores_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).ReadStores(ctx, req.(*InstanceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_CheckPersistence_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(InstanceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).CheckPersistence(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_CheckPersistence_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).CheckPersistence(ctx, req.(*InstanceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_CheckCrashLoss_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CrashLossRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).CheckCrashLoss(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_CheckCrashLoss_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).CheckCrashLoss(ctx, req.(*CrashLossRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_FindBackup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(InstanceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).FindBackup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_FindBackup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).FindBackup(ctx, req.(*InstanceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Agent_Diagnose_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DiagnoseRequest)
 	if err := dec(in); err != nil {
@@ -650,6 +922,60 @@ func _Agent_Diagnose_Handler(srv interface{}, ctx context.Context, dec func(inte
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AgentServer).Diagnose(ctx, req.(*DiagnoseRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_PodCounters_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PodCountersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).PodCounters(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_PodCounters_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).PodCounters(ctx, req.(*PodCountersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_ListIncidents_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListIncidentsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).ListIncidents(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_ListIncidents_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).ListIncidents(ctx, req.(*ListIncidentsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Agent_ReadTimeline_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TimelineRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServer).ReadTimeline(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Agent_ReadTimeline_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServer).ReadTimeline(ctx, req.(*TimelineRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -803,8 +1129,44 @@ var Agent_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Agent_History_Handler,
 		},
 		{
+			MethodName: "Baseline",
+			Handler:    _Agent_Baseline_Handler,
+		},
+		{
+			MethodName: "WatchPromotion",
+			Handler:    _Agent_WatchPromotion_Handler,
+		},
+		{
+			MethodName: "ReadStores",
+			Handler:    _Agent_ReadStores_Handler,
+		},
+		{
+			MethodName: "CheckPersistence",
+			Handler:    _Agent_CheckPersistence_Handler,
+		},
+		{
+			MethodName: "CheckCrashLoss",
+			Handler:    _Agent_CheckCrashLoss_Handler,
+		},
+		{
+			MethodName: "FindBackup",
+			Handler:    _Agent_FindBackup_Handler,
+		},
+		{
 			MethodName: "Diagnose",
 			Handler:    _Agent_Diagnose_Handler,
+		},
+		{
+			MethodName: "PodCounters",
+			Handler:    _Agent_PodCounters_Handler,
+		},
+		{
+			MethodName: "ListIncidents",
+			Handler:    _Agent_ListIncidents_Handler,
+		},
+		{
+			MethodName: "ReadTimeline",
+			Handler:    _Agent_ReadTimeline_Handler,
 		},
 		{
 			MethodName: "CheckLogin",

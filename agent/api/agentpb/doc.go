@@ -1,7 +1,7 @@
 // Package agentpb defines the gRPC protocol between an agent and its clients, and lists the protocol
 // versions. The .pb.go files are generated from the .proto files and committed.
 //
-// Leaf packages do not import it. Package daemon converts the snapshot to these messages.
+// Leaf packages do not import it. Package rpc converts the snapshot to these messages.
 package agentpb
 
 //go:generate protoc --plugin=protoc-gen-go=../../../bin/protoc-gen-go --plugin=protoc-gen-go-grpc=../../../bin/protoc-gen-go-grpc --go_out=. --go_opt=paths=source_relative --go-grpc_out=. --go-grpc_opt=paths=source_relative agent.proto indexes.proto inspection.proto login.proto plans.proto records.proto usage.proto

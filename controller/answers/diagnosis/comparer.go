@@ -30,7 +30,7 @@ const (
 // ComparedAgents have the summaries, and receive the comparisons.
 type ComparedAgents interface {
 	Status(node string) (fleet.Status, error)
-	History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error)
+	Baseline(ctx context.Context, node string, r *agentpb.BaselineRequest) (*agentpb.BaselineReply, error)
 	SetComparisons(ctx context.Context, node string, byInstance map[string]*agentpb.ShardComparison) error
 }
 

@@ -120,12 +120,12 @@ func (d *comparedDatabase) read(ctx context.Context, x *compared, span query.Spa
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 
-	request := diagnoseRequest(x.server, question{}, d.period)
-	request.Since = durationpb.New(min(max(span.Length(), minRequested), retention))
-	request.Until = timestamppb.New(span.To)
-	request.Timeline = r
+	window := diagnoseRequest(x.server, question{}, d.period).Window()
+	window.Since = durationpb.New(min(max(span.Length(), minRequested), retention))
+	window.Until = timestamppb.New(span.To)
+	request := &agentpb.TimelineRequest{Window: window, Parts: r.GetParts(), Statements: r.GetStatements()}
 
-	reply, err := d.Agents.Diagnose(ctx, x.Node, request)
+	reply, err := d.Agents.ReadTimeline(ctx, x.Node, request)
 	switch {
 	case status.Code(err) == codes.FailedPrecondition:
 		return nil, nil
@@ -133,18 +133,18 @@ func (d *comparedDatabase) read(ctx context.Context, x *compared, span query.Spa
 		return nil, err
 	}
 
-	engine := state.Engine(reply.GetTimeline().GetEngine())
+	engine := state.Engine(reply.GetEngine())
 	x.Gateway = x.Gateway || engine.Gateway() || engine.Traits().Stateless
 
 	size := proto.Size(reply)
-	for _, statement := range reply.GetTimeline().GetStatements() {
+	for _, statement := range reply.GetStatements() {
 		shared, known := d.texts.LoadOrStore(statement.GetText(), statement.GetText())
 		if known {
 			statement.Text = shared.(string)
 			size -= len(statement.GetText())
 		}
 	}
-	return reply.GetTimeline(), d.allowance.Take(size)
+	return reply, d.allowance.Take(size)
 }
 
 // readCourse returns the changes in a span. It selects the servers that had a part in it.

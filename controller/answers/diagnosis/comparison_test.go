@@ -75,28 +75,28 @@ func (a *timelineAgents) load(node string, r *agentpb.TimelineRequest, at time.T
 	return l
 }
 
-func (a *timelineAgents) Diagnose(_ context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
+func (a *timelineAgents) ReadTimeline(_ context.Context, node string, r *agentpb.TimelineRequest) (*agentpb.Timeline, error) {
 	if _, err := a.Status(node); err != nil {
 		return nil, err
 	}
 
-	reply := &agentpb.DiagnoseReply{}
-	key := fmt.Sprint(node, r.GetUntil().AsTime(), r.GetSince().AsDuration(), r.GetTimeline().GetParts())
+	reply := &agentpb.Timeline{}
+	key := fmt.Sprint(node, r.GetWindow().GetUntil().AsTime(), r.GetWindow().GetSince().AsDuration(), r.GetParts())
 	data, known := a.encoded.Load(key)
 	if known {
 		return reply, proto.Unmarshal(data.([]byte), reply)
 	}
 
-	to := r.GetUntil().AsTime()
+	to := r.GetWindow().GetUntil().AsTime()
 	server := timelines.Server{Step: 2 * time.Minute, Noise: 0.05}
-	server.Load = func(at time.Time) timelines.Load { return a.load(node, r.GetTimeline(), at) }
-	if r.GetTimeline().GetParts() == 1 {
+	server.Load = func(at time.Time) timelines.Load { return a.load(node, r, at) }
+	if r.GetParts() == 1 {
 		server.Step = 10 * time.Minute
 	}
-	if r.GetTimeline().GetParts() == 1 && r.GetTimeline().GetStatements() {
+	if r.GetParts() == 1 && r.GetStatements() {
 		server.Step = time.Hour
 	}
-	reply.Timeline = server.Timeline(to.Add(-r.GetSince().AsDuration()), to, comparedNow)
+	reply = server.Timeline(to.Add(-r.GetWindow().GetSince().AsDuration()), to, comparedNow)
 
 	encoded, err := proto.Marshal(reply)
 	a.encoded.Store(key, encoded)

@@ -24,9 +24,6 @@ import (
 type historyAgents struct{ shardAgents }
 
 func (a *historyAgents) Diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
-	if _, err := a.Status(node); r.Incidents {
-		return &agentpb.DiagnoseReply{Incidents: &agentpb.Incidents{}}, err
-	}
 	reply, err := a.shardAgents.Diagnose(ctx, node, r)
 	if err != nil {
 		return nil, err

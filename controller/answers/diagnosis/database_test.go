@@ -74,6 +74,11 @@ func (a *shardAgents) Status(node string) (fleet.Status, error) {
 	}}}}, nil
 }
 
+func (a *shardAgents) ListIncidents(_ context.Context, node string, _ *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error) {
+	_, err := a.Status(node)
+	return &agentpb.Incidents{}, err
+}
+
 func (a *shardAgents) Diagnose(_ context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
 	if _, err := a.Status(node); err != nil {
 		return nil, err

@@ -27,7 +27,9 @@ import (
 type spec = question
 
 // agents has db/pg-0, a pooler in front of it, and payroll/pg-0. The server of db/pg-1 has exited, and node n2 is down.
-type agents struct{}
+type agents struct {
+	inventory.ServerFacts
+}
 
 func (agents) Status(string) (fleet.Status, error) {
 	return fleet.Status{Reply: &agentpb.StatusReply{Instances: []*agentpb.Instance{
@@ -35,6 +37,22 @@ func (agents) Status(string) (fleet.Status, error) {
 		{Id: "db/pg-0/server", Namespace: "db", Pod: "pg-0", Engine: "postgresql"},
 		{Id: "db/pooler/server", Namespace: "db", Pod: "pooler", Engine: "pgbouncer"},
 	}}}, nil
+}
+
+func (agents) PodCounters(context.Context, string, *agentpb.PodCountersRequest) (*agentpb.PodCountersReply, error) {
+	return &agentpb.PodCountersReply{}, nil
+}
+
+func (agents) ReadTimeline(context.Context, string, *agentpb.TimelineRequest) (*agentpb.Timeline, error) {
+	return &agentpb.Timeline{}, nil
+}
+
+func (agents) Baseline(context.Context, string, *agentpb.BaselineRequest) (*agentpb.BaselineReply, error) {
+	return &agentpb.BaselineReply{}, nil
+}
+
+func (agents) ListIncidents(context.Context, string, *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error) {
+	return &agentpb.Incidents{}, nil
 }
 
 func (agents) Diagnose(_ context.Context, _ string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {

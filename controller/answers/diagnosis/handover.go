@@ -150,9 +150,7 @@ func (c *Comparer) bequestOf(ctx context.Context, namespace string, x placedCopy
 		return nil, errNoHistory
 	}
 
-	reply, err := c.Agents.History(ctx, x.node, &agentpb.HistoryRequest{
-		Instance: id, Baseline: true, Since: timestamppb.New(until.Add(-time.Minute)), Until: timestamppb.New(until),
-	})
+	reply, err := c.Agents.Baseline(ctx, x.node, &agentpb.BaselineRequest{Instance: id, Until: timestamppb.New(until)})
 	return reply.GetBaseline(), err
 }
 

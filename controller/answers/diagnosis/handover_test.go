@@ -51,7 +51,7 @@ func (a *movingAgents) Status(node string) (fleet.Status, error) {
 	return fleet.Status{Reply: a.nodes[node]}, nil
 }
 
-func (a *movingAgents) History(_ context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
+func (a *movingAgents) Baseline(_ context.Context, node string, r *agentpb.BaselineRequest) (*agentpb.BaselineReply, error) {
 	var h trendbook.History
 	if node == "n0" {
 		counts := trend.Counts{Calls: 600, Busy: time.Second}
@@ -61,7 +61,7 @@ func (a *movingAgents) History(_ context.Context, node string, r *agentpb.Histor
 		}}
 	}
 	data, err := h.Bequest(r.Until.AsTime()).Encode()
-	return &agentpb.HistoryReply{Baseline: data}, err
+	return &agentpb.BaselineReply{Baseline: data}, err
 }
 
 func (a *movingAgents) SetComparisons(_ context.Context, node string, all map[string]*agentpb.ShardComparison) error {

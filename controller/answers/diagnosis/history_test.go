@@ -34,11 +34,12 @@ func (m moved) Status(node string) (fleet.Status, error) {
 	}}}, nil
 }
 
-func (moved) Diagnose(_ context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
-	if node != "old" && r.Until != nil {
+func (moved) ListIncidents(_ context.Context, node string, r *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error) {
+	w := r.GetWindow()
+	if node != "old" && w.Until != nil {
 		return nil, status.Error(codes.FailedPrecondition, "no history")
 	}
-	return &agentpb.DiagnoseReply{Incidents: &agentpb.Incidents{Since: r.NotBefore, Notes: []string{fmt.Sprint(r.NoText)}}}, nil
+	return &agentpb.Incidents{Since: w.NotBefore, Notes: []string{fmt.Sprint(w.NoText)}}, nil
 }
 
 func TestHistoryIsReadFromTheNodeThatHasIt(t *testing.T) {

@@ -29,6 +29,16 @@ func (l lostPrimary) Status(node string) (fleet.Status, error) {
 	return l.agents.Status(node)
 }
 
+func (l lostPrimary) PodCounters(_ context.Context, node string, _ *agentpb.PodCountersRequest) (*agentpb.PodCountersReply, error) {
+	_, err := l.Status(node)
+	return &agentpb.PodCountersReply{}, err
+}
+
+func (l lostPrimary) ListIncidents(_ context.Context, node string, _ *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error) {
+	_, err := l.Status(node)
+	return &agentpb.Incidents{}, err
+}
+
 func (l lostPrimary) Diagnose(_ context.Context, node string, _ *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
 	_, err := l.Status(node)
 	return &agentpb.DiagnoseReply{Explain: &agentpb.ExplainReply{Findings: []*agentpb.Finding{{Kind: explain.KindReplication}}}}, err

@@ -106,8 +106,8 @@ type switchedAgents struct {
 	received []string
 }
 
-func (*switchedAgents) History(_ context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-	return &agentpb.HistoryReply{Baseline: []byte(node + "/" + r.GetInstance())}, nil
+func (*switchedAgents) Baseline(_ context.Context, node string, r *agentpb.BaselineRequest) (*agentpb.BaselineReply, error) {
+	return &agentpb.BaselineReply{Baseline: []byte(node + "/" + r.GetInstance())}, nil
 }
 
 func (a *switchedAgents) SetComparisons(_ context.Context, node string, all map[string]*agentpb.ShardComparison) error {

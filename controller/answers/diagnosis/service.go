@@ -39,6 +39,9 @@ var errNotScheduled = errors.New("the pod is not scheduled yet")
 // Agents sends read-only requests to the node agents.
 type Agents interface {
 	Diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error)
+	PodCounters(ctx context.Context, node string, r *agentpb.PodCountersRequest) (*agentpb.PodCountersReply, error)
+	ListIncidents(ctx context.Context, node string, r *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error)
+	ReadTimeline(ctx context.Context, node string, r *agentpb.TimelineRequest) (*agentpb.Timeline, error)
 	Sessions(ctx context.Context, node string, r *agentpb.SessionsRequest) (*agentpb.SessionsReply, error)
 	History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error)
 	QueryPlan(ctx context.Context, node string, r *agentpb.QueryPlanRequest) (*agentpb.QueryPlanReply, error)
@@ -207,11 +210,11 @@ func (s Service) fetch(
 	if spec.Database != "" && spec.Pod == "" {
 		r.Digest = "" // it restricts only the sums
 	}
-	out.Diagnosis.Value, err = s.diagnose(ctx, node, r, spec.Pod == "")
-	if err == nil && r.Detail && agentpb.IsStatement(spec.Digest) {
+	out.Diagnosis.Value, err = s.diagnose(ctx, node, r, spec)
+	if err == nil && r.Detail && spec.Type != v1alpha1.QueryTop && agentpb.IsStatement(spec.Digest) {
 		out.Plan.Value = s.planForPage(ctx, x, p, spec.Digest)
 	}
-	if r.Counters || r.Incidents || spec.At != nil {
+	if spec.Type == v1alpha1.QueryTop || spec.Type == v1alpha1.QueryIncidents || spec.At != nil {
 		return err
 	}
 	// The findings already name lasting blockers, and say if sessions are not measured.
@@ -225,22 +228,34 @@ func (s Service) fetch(
 func diagnoseRequest(x inventory.Server, spec question, p period) *agentpb.DiagnoseRequest {
 	r := &agentpb.DiagnoseRequest{
 		Namespace: x.Pod.Namespace, Pod: x.Pod.Name, Instance: x.Instance.GetId(),
-		Since: durationpb.New(window(spec)), Counters: spec.Type == v1alpha1.QueryTop,
-		Incidents: spec.Type == v1alpha1.QueryIncidents, NotBefore: timestamppb.New(p.created), NoText: p.hidesTexts(x),
+		Since: durationpb.New(window(spec)), NotBefore: timestamppb.New(p.created), NoText: p.hidesTexts(x),
 		Detail: p.detail, Digest: spec.Digest,
 	}
 	if spec.At != nil {
 		r.Until = timestamppb.New(spec.At.Time)
 	}
-	if r.Counters && spec.At == nil { // a window asks for an earlier reading too
-		r.Detail = spec.WindowSeconds > 0
-	}
 	return r
 }
 
-// diagnose sends a request. If brief is true, it removes what would be most of a reply about many instances.
-func (s Service) diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest, brief bool) (*agentpb.DiagnoseReply, error) {
-	reply, err := s.Agents.Diagnose(ctx, node, r)
+// askAgent calls the method that answers a question about the window of r.
+func (s Service) askAgent(ctx context.Context, node string, r *agentpb.DiagnoseRequest, spec question) (*agentpb.DiagnoseReply, error) {
+	switch spec.Type {
+	case v1alpha1.QueryTop:
+		read, err := s.Agents.PodCounters(ctx, node, &agentpb.PodCountersRequest{Window: r.Window(), Earlier: spec.WindowSeconds > 0})
+		return &agentpb.DiagnoseReply{Counters: read.GetCounters(), CountersBefore: read.GetBefore()}, err
+	case v1alpha1.QueryIncidents:
+		// The web UI polls for the titles, which need no texts.
+		incidents, err := s.Agents.ListIncidents(ctx, node, &agentpb.ListIncidentsRequest{Window: r.Window(), WithoutTexts: r.Detail})
+		return &agentpb.DiagnoseReply{Incidents: incidents}, err
+	}
+	return s.Agents.Diagnose(ctx, node, r)
+}
+
+// diagnose asks an agent. For a question about many instances, it removes what would be most of the answer.
+func (s Service) diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest, spec question) (*agentpb.DiagnoseReply, error) {
+	brief := spec.Pod == ""
+
+	reply, err := s.askAgent(ctx, node, r, spec)
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,8 @@ func isQuery(request any) bool {
 		return true
 	case *agentpb.IndexWorkloadRequest, *agentpb.CheckLoginRequest:
 		return true
+	case *agentpb.PodCountersRequest, *agentpb.ListIncidentsRequest, *agentpb.TimelineRequest:
+		return true
 	case *agentpb.HistoryRequest:
 		return r.GetWorkload()
 	}

@@ -19,9 +19,54 @@ func (f *Fleet) Reach(ctx context.Context, node string, r *agentpb.ReachRequest)
 	return send(ctx, f, node, (*services).Reach, r)
 }
 
-// Diagnose requests the diagnosis or the counters of an instance. It returns the same errors as History.
+// Diagnose requests the diagnosis of an instance. It returns the same errors as History.
 func (f *Fleet) Diagnose(ctx context.Context, node string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
 	return send(ctx, f, node, (*services).Diagnose, r)
+}
+
+// Baseline requests what was usual for an instance. It returns the same errors as History.
+func (f *Fleet) Baseline(ctx context.Context, node string, r *agentpb.BaselineRequest) (*agentpb.BaselineReply, error) {
+	return send(ctx, f, node, (*services).Baseline, r)
+}
+
+// WatchPromotion makes an agent time the promotion of a replica. It returns the same errors as History.
+func (f *Fleet) WatchPromotion(ctx context.Context, node string, r *agentpb.WatchPromotionRequest) (*agentpb.WatchPromotionReply, error) {
+	return send(ctx, f, node, (*services).WatchPromotion, r)
+}
+
+// ReadStores requests the stores that PD or TiDB knows. It returns the same errors as History.
+func (f *Fleet) ReadStores(ctx context.Context, node string, r *agentpb.InstanceRequest) (*agentpb.Stores, error) {
+	return send(ctx, f, node, (*services).ReadStores, r)
+}
+
+// CheckPersistence asks whether a server would load its data after a restart. It returns the same errors as History.
+func (f *Fleet) CheckPersistence(ctx context.Context, node string, r *agentpb.InstanceRequest) (*agentpb.Persistence, error) {
+	return send(ctx, f, node, (*services).CheckPersistence, r)
+}
+
+// CheckCrashLoss asks what a server would lose in a crash. It returns the same errors as History.
+func (f *Fleet) CheckCrashLoss(ctx context.Context, node string, r *agentpb.CrashLossRequest) (*agentpb.CrashLoss, error) {
+	return send(ctx, f, node, (*services).CheckCrashLoss, r)
+}
+
+// FindBackup looks for a backup in progress. It returns the same errors as History.
+func (f *Fleet) FindBackup(ctx context.Context, node string, r *agentpb.InstanceRequest) (*agentpb.FindBackupReply, error) {
+	return send(ctx, f, node, (*services).FindBackup, r)
+}
+
+// PodCounters requests the counters of a pod's instance. It returns the same errors as History.
+func (f *Fleet) PodCounters(ctx context.Context, node string, r *agentpb.PodCountersRequest) (*agentpb.PodCountersReply, error) {
+	return send(ctx, f, node, (*services).PodCounters, r)
+}
+
+// ListIncidents requests the incidents of a pod's instance. It returns the same errors as History.
+func (f *Fleet) ListIncidents(ctx context.Context, node string, r *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error) {
+	return send(ctx, f, node, (*services).ListIncidents, r)
+}
+
+// ReadTimeline requests the steps of a pod's instance. It returns the same errors as History.
+func (f *Fleet) ReadTimeline(ctx context.Context, node string, r *agentpb.TimelineRequest) (*agentpb.Timeline, error) {
+	return send(ctx, f, node, (*services).ReadTimeline, r)
 }
 
 // Sessions requests the sessions of an instance. It returns the same errors as History.

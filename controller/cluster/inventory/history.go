@@ -72,10 +72,8 @@ func (inv *Inventory) WatchPromotion(ctx context.Context, p *v1alpha1.DatabasePo
 	}
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
-	_, _ = inv.agents.History(ctx, m.Pod.Spec.NodeName, &agentpb.HistoryRequest{
-		Instance: in.GetId(), WatchPromotion: durationpb.New(d),
-		Since: timestamppb.New(in.Status.At.Add(-time.Second)), Until: timestamppb.New(in.Status.At),
-	})
+	request := &agentpb.WatchPromotionRequest{Instance: in.GetId(), Duration: durationpb.New(d)}
+	_, _ = inv.agents.WatchPromotion(ctx, m.Pod.Spec.NodeName, request)
 }
 
 func roleOf(s *agentpb.RoleStep) report.Role {

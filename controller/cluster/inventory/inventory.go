@@ -27,6 +27,16 @@ import (
 type Agents interface {
 	Status(node string) (fleet.Status, error)
 	History(ctx context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error)
+	ServerFacts
+}
+
+// ServerFacts asks an agent about a running server before it is disrupted.
+type ServerFacts interface {
+	WatchPromotion(ctx context.Context, node string, r *agentpb.WatchPromotionRequest) (*agentpb.WatchPromotionReply, error)
+	ReadStores(ctx context.Context, node string, r *agentpb.InstanceRequest) (*agentpb.Stores, error)
+	CheckPersistence(ctx context.Context, node string, r *agentpb.InstanceRequest) (*agentpb.Persistence, error)
+	CheckCrashLoss(ctx context.Context, node string, r *agentpb.CrashLossRequest) (*agentpb.CrashLoss, error)
+	FindBackup(ctx context.Context, node string, r *agentpb.InstanceRequest) (*agentpb.FindBackupReply, error)
 }
 
 // Inventory looks up policies, instances, agents and node pools. It is safe for concurrent use.

@@ -38,7 +38,10 @@ func (inv *Inventory) ReportedBackups(ctx context.Context, p *v1alpha1.DatabaseP
 			return
 		}
 
-		h, err := inv.askServer(ctx, pod.Spec.NodeName, &agentpb.HistoryRequest{Instance: in.GetId(), Backup: true}, historyTimeout)
+		ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+		defer cancel()
+
+		h, err := inv.agents.FindBackup(ctx, pod.Spec.NodeName, &agentpb.InstanceRequest{Instance: in.GetId()})
 		if err == nil && h.GetBackup() != "" {
 			found[i] = fmt.Sprintf("in pod %q, %s", pod.Name, kube.Clip(h.GetBackup()))
 		}

@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"time"
 
-	"google.golang.org/protobuf/types/known/timestamppb"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -110,14 +108,11 @@ func (inv *Inventory) Stores(ctx context.Context, namespace, database string) (*
 func (inv *Inventory) askStores(ctx context.Context, node, instance string) *agentpb.Stores {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
-	now := time.Now()
-	h, err := inv.agents.History(ctx, node, &agentpb.HistoryRequest{
-		Instance: instance, Stores: true, Since: timestamppb.New(now.Add(-time.Second)), Until: timestamppb.New(now),
-	})
+	stores, err := inv.agents.ReadStores(ctx, node, &agentpb.InstanceRequest{Instance: instance})
 	if err != nil {
 		return &agentpb.Stores{Error: fleet.Text(err)}
 	}
-	return cmp.Or(h.GetStores(), &agentpb.Stores{Error: "its agent did not report them"})
+	return stores
 }
 
 // WithStores returns all, with the copies of like's database as the stores report them. An unhealthy store that has

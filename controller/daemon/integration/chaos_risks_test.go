@@ -237,9 +237,7 @@ func TestASecondTiKVWaitsForHealthyStores(t *testing.T) {
 	w := tikvWorld(t)
 	w.addPD()
 	var stores *agentpb.Stores
-	w.agents.remember = func(string, *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-		return &agentpb.HistoryReply{Stores: stores}, nil
-	}
+	w.agents.stores = func() *agentpb.Stores { return stores }
 	planWith := func(s *agentpb.Stores, pod int) *metav1.Condition {
 		stores = s
 		w.after(10 * time.Second)

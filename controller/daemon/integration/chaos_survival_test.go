@@ -23,11 +23,9 @@ func (w *world) storeDataOn(i int, source corev1.VolumeSource) {
 	}
 }
 
-// reportPersistence sets the answer of all agents. It is nil for those of an earlier release.
+// reportPersistence sets the answer of all agents. It is nil if they have lost the server.
 func (w *world) reportPersistence(p *agentpb.Persistence) {
-	w.agents.remember = func(string, *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-		return &agentpb.HistoryReply{Persistence: p}, nil
-	}
+	w.agents.persistence = func(string) *agentpb.Persistence { return p }
 }
 
 func TestPodKillNeedsAVolumeThatSurvives(t *testing.T) {
@@ -52,7 +50,7 @@ func TestPodKillNeedsAServerWithPersistence(t *testing.T) {
 	w.reportPersistence(&agentpb.Persistence{Doubt: "it writes no append-only file"})
 	w.requirePlan(w.planFault(kill), "Unverified", "it writes no append-only file", "accept=damage")
 	w.reportPersistence(nil)
-	w.requirePlan(w.planFault(kill), "Unverified", "too old")
+	w.requirePlan(w.planFault(kill), "Unverified", "has lost the server")
 	w.reportPersistence(&agentpb.Persistence{})
 	w.requirePlan(w.planFault(kill), "DryRun")
 }
@@ -91,7 +89,7 @@ func TestAKillNeedsToKnowWhatACrashLoses(t *testing.T) {
 	kill := v1alpha1.Fault{PodKill: &v1alpha1.PodKill{}}
 
 	w.agents.crashLoss = nil
-	w.requirePlan(w.planFault(kill), "Unverified", "too old")
+	w.requirePlan(w.planFault(kill), "Unverified", "has lost the server")
 	w.agents.crashLoss = &agentpb.CrashLoss{Doubt: "its agent cannot log in"}
 	w.requirePlan(w.planFault(kill), "Unverified", "cannot log in")
 	w.agents.crashLoss = &agentpb.CrashLoss{Loss: "staging is unlogged"}

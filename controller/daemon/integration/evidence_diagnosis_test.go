@@ -60,17 +60,34 @@ func (a *diagnosingAgents) Diagnose(_ context.Context, node string, r *agentpb.D
 
 	from := timestamppb.New(a.w.clock.Add(-r.GetSince().AsDuration()))
 	reply := &agentpb.DiagnoseReply{
-		Detail: r.Detail, Incidents: &agentpb.Incidents{},
-		Steps: []*agentpb.HistoryStep{{Start: from, Length: durationpb.New(r.GetSince().AsDuration()), Statements: true, Calls: 100}},
+		Detail: r.Detail,
+		Steps:  []*agentpb.HistoryStep{{Start: from, Length: durationpb.New(r.GetSince().AsDuration()), Statements: true, Calls: 100}},
 		Explain: &agentpb.ExplainReply{
 			From: from, To: timestamppb.New(a.w.clock), Checked: []string{"statements"},
 			Verdict: in.Diagnosis.Verdict, Findings: in.Diagnosis.Findings,
 		},
 	}
-	for _, f := range in.Diagnosis.Findings {
-		reply.Incidents.Items = append(reply.Incidents.Items, &agentpb.Incident{Finding: f})
-	}
 	return reply, nil
+}
+
+func (a *diagnosingAgents) ListIncidents(ctx context.Context, node string, r *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error) {
+	reply, err := a.Diagnose(ctx, node, r.GetWindow().DiagnoseRequest())
+
+	incidents := &agentpb.Incidents{}
+	for _, f := range reply.GetExplain().GetFindings() {
+		incidents.Items = append(incidents.Items, &agentpb.Incident{Finding: f})
+	}
+	return incidents, err
+}
+
+func (a *diagnosingAgents) ReadTimeline(ctx context.Context, node string, r *agentpb.TimelineRequest) (*agentpb.Timeline, error) {
+	_, err := a.Diagnose(ctx, node, r.GetWindow().DiagnoseRequest())
+	return nil, err
+}
+
+func (a *diagnosingAgents) PodCounters(ctx context.Context, node string, r *agentpb.PodCountersRequest) (*agentpb.PodCountersReply, error) {
+	_, err := a.Diagnose(ctx, node, r.GetWindow().DiagnoseRequest())
+	return nil, err
 }
 
 func (a *diagnosingAgents) History(_ context.Context, node string, _ *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {

@@ -25,6 +25,7 @@ import (
 
 // recordingAgents have one record at most, on the node that pg-0 has left.
 type recordingAgents struct {
+	inventory.ServerFacts
 	diagnosis.Agents
 	fakes   *fakeAgents
 	record  *agentpb.Record

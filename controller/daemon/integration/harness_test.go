@@ -264,6 +264,9 @@ type fakeAgents struct {
 	race func()
 	// remember is what they know of an instance's past.
 	remember func(node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error)
+	// stores and persistence answer their requests, which otherwise fail.
+	stores      func() *agentpb.Stores
+	persistence func(node string) *agentpb.Persistence
 	// reach is whether an agent reaches an address.
 	reach func(node, address string) (bool, error)
 	// witness, when set, replaces reach with the reply of a current agent.
@@ -387,16 +390,9 @@ func (a *fakeAgents) Apply(_ context.Context, node string, session uint64, r *ag
 func (a *fakeAgents) History(_ context.Context, node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if r.GetBackup() {
-		return &agentpb.HistoryReply{Backup: a.backups[node]}, nil
-	}
 	a.calls = append(a.calls, "history "+node)
 	if n := a.nodes[node]; n == nil || n.err != nil {
 		return nil, &fleet.Error{Node: node, Reason: fleet.Unreachable}
-	}
-	if r.GetCrashLoss() != nil {
-		a.crashRequest = r.GetCrashLoss()
-		return &agentpb.HistoryReply{CrashLoss: a.crashLoss}, nil
 	}
 	if a.remember == nil {
 		return nil, status.Error(codes.Unimplemented, "unknown method History")

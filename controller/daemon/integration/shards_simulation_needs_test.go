@@ -38,16 +38,12 @@ func (s *nodeLosses) startUpkeep() {
 		s.storeDataOn(i, claim)
 	}
 
-	history := s.agents.remember
-	s.agents.remember = func(node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-		if !r.GetPersistence() {
-			return history(node, r)
-		}
+	s.agents.persistence = func(node string) *agentpb.Persistence {
 		p := &agentpb.Persistence{}
 		if node == fmt.Sprint("n", s.volatile) || node == fmt.Sprint("n", otherCopy(s.volatile)) {
 			p.Doubt = "it writes no append-only file"
 		}
-		return &agentpb.HistoryReply{Persistence: p}, nil
+		return p
 	}
 	s.agents.late = func(node string, r *agentpb.ApplyRequest) error {
 		if r.GetFault().GetKind() == "process-kill" && !r.GetDryRun() {

@@ -24,6 +24,7 @@ import (
 
 // slowAgents have an instance in each pod. The agent of the node hung never returns a history.
 type slowAgents struct {
+	inventory.ServerFacts
 	pods    []*corev1.Pod
 	latency time.Duration
 	hung    string

@@ -84,6 +84,21 @@ func (a *agents) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb
 	return h, nil
 }
 
+// Baseline has no steps.
+func (a *agents) Baseline(context.Context, *agentpb.BaselineRequest) (*agentpb.BaselineReply, error) {
+	return &agentpb.BaselineReply{}, nil
+}
+
+// FindBackup finds none.
+func (a *agents) FindBackup(context.Context, *agentpb.InstanceRequest) (*agentpb.FindBackupReply, error) {
+	return &agentpb.FindBackupReply{}, nil
+}
+
+// WatchPromotion accepts the request.
+func (a *agents) WatchPromotion(context.Context, *agentpb.WatchPromotionRequest) (*agentpb.WatchPromotionReply, error) {
+	return &agentpb.WatchPromotionReply{}, nil
+}
+
 // capable is what a node can do of which nothing is missing.
 func capable() []*agentpb.Capability {
 	var all []*agentpb.Capability

@@ -15,6 +15,18 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/fixture"
 )
 
+func (*fakeAgents) PodCounters(context.Context, string, *agentpb.PodCountersRequest) (*agentpb.PodCountersReply, error) {
+	return &agentpb.PodCountersReply{}, nil
+}
+
+func (*fakeAgents) ReadTimeline(context.Context, string, *agentpb.TimelineRequest) (*agentpb.Timeline, error) {
+	return &agentpb.Timeline{}, nil
+}
+
+func (*fakeAgents) ListIncidents(context.Context, string, *agentpb.ListIncidentsRequest) (*agentpb.Incidents, error) {
+	return &agentpb.Incidents{}, nil
+}
+
 // Diagnose reports a lock wait in which no statement has finished.
 func (*fakeAgents) Diagnose(_ context.Context, _ string, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
 	start := timestamppb.New(time.Date(2026, 3, 1, 11, 55, 0, 0, time.UTC))

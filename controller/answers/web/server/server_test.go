@@ -50,6 +50,7 @@ type site struct {
 
 // fakeAgents report a fixed status.
 type fakeAgents struct {
+	inventory.ServerFacts
 	mu    sync.Mutex
 	nodes map[string]*agentpb.StatusReply
 	// histories are by instance, and historyReads counts their requests.
