@@ -51,6 +51,8 @@ type entry struct {
 	// failure is that of the latest attempt, or nil. pause is the time until the next one.
 	failure *planner.Failure
 	pause   time.Duration
+	// lackedSample is true if that attempt had only the normalized text.
+	lackedSample bool
 
 	attempted, used, named time.Time
 	// mean is the time of a call at the latest attempt.

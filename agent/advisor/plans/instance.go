@@ -22,6 +22,8 @@ import (
 const (
 	// maxEntries has room for the default top list, and for statements that users request.
 	maxEntries = 160
+	// unusedAfter is when the entry of a statement that has left the top list can go to a light one.
+	unusedAfter = 2 * trend.Step
 	// maxFailures ends a round, because each failure counts as an error of the instance.
 	maxFailures = 2
 	// Tracking pauses after the server was unreachable, and after consecutive denials, which mean that grants are missing.
@@ -102,7 +104,22 @@ func (x *instance) entry(digest string, now time.Time) *entry {
 		x.entries[digest] = e
 	}
 	e.used = now
+
+	// A text with its literals can succeed where the normalized one has failed.
+	if e.failure != nil && e.lackedSample && x.cfg.Samples.Get(x.id, digest, now).Text != "" {
+		e.pause = 0
+	}
 	return e
+}
+
+// hasRoom reports whether a new entry would replace none that is in use. The caller must hold mu.
+func (x *instance) hasRoom(now time.Time) bool {
+	for _, e := range x.entries {
+		if now.Sub(e.used) > unusedAfter {
+			return true
+		}
+	}
+	return len(x.entries) < maxEntries
 }
 
 // job is a statement to plan.
@@ -145,7 +162,12 @@ func (x *instance) due(in *state.InstanceStatus, step *trend.Summary, now time.T
 	// A statement is light until its plan changes, and by then the good plan is gone.
 	if in.Statements != nil && in.Engine != state.MongoDB {
 		for _, d := range in.Statements.Digests {
-			if x.entries[d.ID] != nil || len(x.entries) < maxEntries {
+			if x.entries[d.ID] != nil {
+				add(d.ID, 0, false)
+			}
+		}
+		for _, d := range in.Statements.Digests {
+			if !listed[d.ID] && x.hasRoom(now) {
 				add(d.ID, 0, false)
 			}
 		}
@@ -202,6 +224,7 @@ func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *p
 	defer x.mu.Unlock()
 	now := time.Now()
 	e.mean = cmp.Or(mean, e.mean)
+	e.lackedSample = one.Text == ""
 	if err != nil {
 		f := err.(*planner.Failure)
 		x.failed(f, now)

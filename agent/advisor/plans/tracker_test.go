@@ -227,6 +227,20 @@ func TestAFailureIsRemembered(t *testing.T) {
 	}
 }
 
+func TestAStatementIsPlannedAgainOnceItHasASample(t *testing.T) {
+	run(t, func(r *rig) {
+		r.failure = &planner.Failure{Reason: "the server cannot plan it"}
+		r.pass(time.Minute)
+		r.failure = nil
+		r.pass(time.Minute)
+		require.Nil(r.t, r.Current("db", lookup))
+
+		r.samples.Add("db", lookup, time.Now(), func() sample.Sample { return sample.Sample{Text: "select * from t where a = 1"} })
+		r.pass(trend.Step)
+		require.NotNil(r.t, r.Current("db", lookup))
+	})
+}
+
 func TestRatesAreLimited(t *testing.T) {
 	run(t, func(r *rig) {
 		for i := range 150 {

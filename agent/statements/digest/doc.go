@@ -18,6 +18,7 @@
 // A digest stays in the list for at least the Sticky period, because frequent changes produce fragmented
 // time series. Only a digest that dominates a tick replaces the lightest one sooner. A recurring digest
 // also replaces a lighter one with only a few calls, such as those with which a server's tools start.
+// A digest that has stopped, as those of a migration do, yields to one that keeps running (stopped.go).
 //
 // A Prometheus scrape has fewer digests if the node has many instances (see MostShown).
 //
@@ -52,7 +53,7 @@
 // An instance has at most maxNumbers digests. The capacity of the node follows demand. In a full table, an
 // instance with less than an equal share takes digests from the largest. Otherwise
 // digests that were idle for idleAfter are evicted. A key that is seen a second time can
-// also replace a digest that was idle for replaceAfter.
+// also replace a digest that was idle for replaceAfter, or a hidden one that has stopped.
 //
 // All remaining statements count as "other". For texts that were seen twice, the kernel does this
 // without sending events. When the table has free capacity again, the kernel reports their next

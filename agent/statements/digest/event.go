@@ -192,6 +192,7 @@ func (t *Table) add(x *Text, s textInfo, k *Kept) bool {
 	t.recent.remember(in.serial, x.Hash, s)
 	if x.Prepared {
 		in.prepare(x.Hash, s)
+		e.resend.notePrepared(x.Hash)
 	}
 	t.mapText(in, x.Hash, e, s)
 	return true
@@ -440,6 +441,10 @@ func (t *Table) count(in *instance, s Statement, evidence Evidence) (k Kept, fix
 	e.pending.add(&one)
 	e.active, e.hash = now, s.Hash
 	e.setOperation(s.Operation)
+	_, prepared := in.prepared.find(in.serial, s.Hash)
+	if prepared || given {
+		e.resend.notePrepared(s.Hash)
+	}
 	// Map the hash now, because a client sends the text of a prepared statement only once.
 	t.mapText(in, s.Hash, e, sighted)
 	return e.kept(), ""

@@ -20,25 +20,25 @@ func (t *Table) full(in *instance) bool {
 	return len(in.byKey) >= maxNumbers || t.numbers >= t.capacity
 }
 
-// pollCapacity reports whether the table could admit a recurring key. It checks at most once per replaceAfter,
+// pollCapacity reports whether the table could admit a recurring key. It checks at most once per pollEvery,
 // and returns false in between.
 func (t *Table) pollCapacity(in *instance) bool {
 	now := t.now()
-	if in.Off || now.Sub(in.capacityPolled) < replaceAfter {
+	if in.Off || now.Sub(in.capacityPolled) < pollEvery {
 		return false
 	}
 	in.capacityPolled = now
-	return !t.full(in) || t.belowShare(in) || len(t.evictionSource(in).idle(now, replaceAfter, 1)) > 0
+	return !t.full(in) || t.belowShare(in) || len(t.evictionSource(in).idle(now, true, 1)) > 0
 }
 
 // admit creates a digest, or returns false if the table stays full. A recurring key (again) can replace
-// a digest that has been idle for replaceAfter.
+// a digest that has stopped, or has been idle for replaceAfter.
 func (t *Table) admit(in *instance, key uint64, again bool) (*entry, bool) {
 	if t.full(in) && !t.freeCapacity(in, again) {
 		return nil, false
 	}
 	now := t.now()
-	e := &entry{key: key, number: t.next, active: now, decayedAt: now}
+	e := &entry{key: key, number: t.next, created: now, active: now, decayedAt: now}
 	t.next++
 	t.numbers++
 	in.grown = true
@@ -64,7 +64,7 @@ func (t *Table) evictionSource(in *instance) *instance {
 	return in
 }
 
-// freeCapacity evicts digests that were idle for idleAfter, or for replaceAfter if the new key is recurring.
+// freeCapacity evicts digests that are idle, as instance.idle defines it.
 // An instance below its share also gets active ones. It reports whether it evicted any.
 func (t *Table) freeCapacity(in *instance, again bool) bool {
 	from := t.evictionSource(in)
@@ -72,7 +72,7 @@ func (t *Table) freeCapacity(in *instance, again bool) bool {
 		return t.evict(from, min(maxReplaced, len(from.byKey)-t.capacity/len(t.instances))) == nil
 	}
 	if !from.noIdle {
-		from.noIdle = t.evictIdle(from, idleAfter, maxNumbers/8) == 0
+		from.noIdle = t.evictIdle(from, false, maxNumbers/8) == 0
 		if !from.noIdle {
 			return true
 		}
@@ -80,14 +80,14 @@ func (t *Table) freeCapacity(in *instance, again bool) bool {
 	if !again || from.noStale {
 		return false
 	}
-	from.noStale = t.evictIdle(from, replaceAfter, maxReplaced) == 0
+	from.noStale = t.evictIdle(from, true, maxReplaced) == 0
 	return !from.noStale
 }
 
-// evictIdle evicts up to n digests that were idle for the given duration, and returns how many it evicted.
-func (t *Table) evictIdle(in *instance, after time.Duration, n int) int {
+// evictIdle evicts up to n idle digests, and returns how many it evicted.
+func (t *Table) evictIdle(in *instance, forRecurring bool, n int) int {
 	var dropped int
-	for _, e := range in.idle(t.now(), after, n) {
+	for _, e := range in.idle(t.now(), forRecurring, n) {
 		if t.drop(in, e) == nil {
 			dropped++
 			t.stats.Evicted++
@@ -107,12 +107,19 @@ func (t *Table) largest() *instance {
 	return most
 }
 
-// idle returns up to n digests that were idle for the given duration: hidden ones first, then by idle
-// time. It skips digests that have been shown for less than Sticky.
-func (in *instance) idle(now time.Time, after time.Duration, n int) []*entry {
+// idle returns up to n digests that were idle for idleAfter: hidden ones first, then by idle time. A recurring key
+// can also replace those that were idle for replaceAfter, and hidden ones that have stopped. It skips digests that
+// have been shown for less than Sticky.
+func (in *instance) idle(now time.Time, forRecurring bool, n int) []*entry {
+	after := idleAfter
+	if forRecurring {
+		after = replaceAfter
+	}
+
 	var out []*entry
 	for _, e := range in.byKey {
-		if now.Sub(e.active) >= after && (!e.shown || now.Sub(e.since) >= Sticky) {
+		isIdle := now.Sub(e.active) >= after || forRecurring && !e.shown && e.hasStopped(now)
+		if isIdle && (!e.shown || now.Sub(e.since) >= Sticky) {
 			out = append(out, e)
 		}
 	}
@@ -166,6 +173,7 @@ func (t *Table) drop(in *instance, e *entry) error {
 	}
 	t.numbers--
 	in.grown, in.changed = true, true
+	delete(in.lostSamples, e.key)
 	delete(in.byKey, e.key)
 	delete(in.byNumber, e.number)
 	return nil

@@ -28,8 +28,8 @@ const (
 )
 
 // choose selects the digests to show. A digest keeps its slot for the Sticky period, unless a dominant
-// digest needs it. The other slots go to the digests with the most time, the most errors and the longest
-// statements.
+// digest needs it or it has stopped. The other slots go to the digests with the most time, the most errors and
+// the longest statements.
 func (in *instance) choose(now time.Time) {
 	if in.Top == in.chosenTop && !in.grown && now.Sub(in.chosen) < chooseEvery {
 		return
@@ -72,9 +72,13 @@ func (in *instance) choose(now time.Time) {
 				slots[reason]--
 			}
 		}
+		if reason == forTime && len(keep) < len(all) {
+			in.replaceStopped(all, keep, now)
+		}
 	}
 	for _, e := range all {
 		reason, ok := keep[e]
+		e.displaced = e.displaced && !ok
 		in.show(e, ok, now)
 		e.reason = reason
 	}
@@ -134,9 +138,8 @@ func (in *instance) updateScores(now time.Time) {
 		e.decay(now)
 		// A digest whose time score was zero becomes eligible now, so recompute the top list.
 		in.grown = in.grown || e.time == 0 || e.dominant && !e.shown
-		oneOff := e.calls < recurringCalls
-		e.calls += e.pending.total() + e.pending.batched
-		in.grown = in.grown || oneOff && e.calls >= recurringCalls && !e.shown
+		claims := e.addCalls(e.pending.total()+e.pending.batched, now)
+		in.grown = in.grown || claims
 		// Add one nanosecond, so that a statement with zero duration also counts.
 		e.time += float64(e.pending.sum+1) + float64(e.pending.batched)*float64(batchedWeight)
 		e.time = max(e.time, float64(running))

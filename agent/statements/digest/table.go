@@ -41,8 +41,11 @@ const (
 	maxText = 1024
 	// idleAfter is the idle time after which any new key can replace a digest.
 	idleAfter = 10 * time.Minute
-	// replaceAfter is the idle time after which a key that was seen twice can replace a digest.
+	// replaceAfter is the idle time after which a key that was seen twice can replace a digest, even if that has
+	// not stopped.
 	replaceAfter = time.Minute
+	// pollEvery is how often a full table looks for room for the texts that the kernel counts as "other".
+	pollEvery = 10 * time.Second
 	// maxReplaced is how many digests are evicted together for a recurring key, because the search is
 	// expensive.
 	maxReplaced = 16
@@ -231,6 +234,9 @@ type instance struct {
 	chosenTop int
 	chosen    time.Time
 	grown     bool
+	turnover  turnover
+	// lostSamples has the keys of the digests whose texts are wanted again.
+	lostSamples map[uint64]bool
 }
 
 // stray stores the kernel counts of a number that has no table entry.
@@ -282,6 +288,12 @@ type entry struct {
 	reason                   int // why the digest is in the top list
 	since                    time.Time
 	active                   time.Time // time of the last activity
+	// created is when the table has admitted it, and ran is the last tick in which it had calls.
+	created, ran time.Time
+	// displaced is true if it has lost its slot because it had stopped. pause is the longest after which it ran again.
+	displaced bool
+	pause     time.Duration
+	resend    resendState
 	// time, errors and peak are the ranking scores. The first two decay. peak is the bucket of the
 	// longest statement, counted from 1.
 	time, errors float64

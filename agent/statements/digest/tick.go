@@ -24,6 +24,7 @@ func (t *Table) Tick() (map[string][]state.Digest, error) {
 	}
 	for _, in := range t.instances {
 		errs = append(errs, t.trim(in), t.promote(in, now))
+		t.requestTexts(in, now)
 		t.expandScripts(in)
 	}
 	out := make(map[string][]state.Digest, len(t.instances))
@@ -42,6 +43,7 @@ func (t *Table) TickOne(id string) ([]state.Digest, error) {
 		return nil, nil
 	}
 	err := errors.Join(t.read(in, now), t.trim(in), t.promote(in, now))
+	t.requestTexts(in, now)
 	t.expandScripts(in)
 	return in.publish(now), err
 }

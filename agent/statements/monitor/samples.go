@@ -50,11 +50,15 @@ func (e events) sample(t *probe.Text, decoded []byte) {
 		return
 	}
 	add := func(digest string, text []byte) {
-		e.samples.Add(t.ID, digest, time.Now(), func() sample.Sample {
+		evicted := e.samples.Add(t.ID, digest, time.Now(), func() sample.Sample {
 			x, who := sample.Of(d, text, t.Truncated), e.records.Identity(t.ID, t.Connection, t.Client)
 			x.Database, x.User = who.Database, who.User
+			x.Prepared = t.Prepared
 			return x
 		})
+		for _, lost := range evicted {
+			e.digests.SampleLost(t.ID, lost)
+		}
 	}
 	text := t.Text
 	if decoded != nil {

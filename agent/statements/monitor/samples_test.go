@@ -3,6 +3,7 @@ package monitor
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/statements/digest"
+	"github.com/mooring-dev/mooring/agent/statements/sample"
 	"github.com/mooring-dev/mooring/bpf/probe"
 )
 
@@ -56,4 +58,24 @@ func TestTextsAreSampledOnlyWhilePlansAreEnabledAndTextsShown(t *testing.T) {
 	server.NoText = true
 	watch()
 	require.Equal(t, "  ", sampled(query))
+}
+
+func TestAQueryThatFollowsAMigrationHasASample(t *testing.T) {
+	e := auditing(t)
+	e.samples = &sample.Store{}
+	e.samples.Watch([]string{"a"})
+	lexer := dialectOf(state.PostgreSQL)
+	require.NoError(t, e.digests.Watch([]digest.Server{{ID: "a", Lexer: lexer, Top: digest.DefaultTop, Samples: true}}))
+	send := func(text string) {
+		e.Text(&probe.Text{ID: "a", Protocol: probe.ProtocolPostgres, Hash: lexer.Key([]byte(text)), Text: []byte(text + "\x00")})
+	}
+
+	columns := strings.Repeat("made AS some_column, ", 60)
+	for i := range 1500 {
+		send(fmt.Sprintf("SELECT id AS step_%d, %s id FROM move LIMIT 0", i, columns))
+	}
+
+	const query = "SELECT id, EXTRACT('EPOCH' FROM made) FROM move WHERE number = 7"
+	send(query)
+	require.Equal(t, query, e.samples.Get("a", fmt.Sprintf("%016x", lexer.Key([]byte(query))), time.Now()).Text)
 }

@@ -6,7 +6,6 @@ package sample
 import (
 	"bytes"
 	"encoding/binary"
-	"maps"
 	"sync"
 	"time"
 	"unicode/utf8"
@@ -18,8 +17,6 @@ import (
 const (
 	// maxBytes limits the samples of an instance, and entryBytes is the cost of one without its text.
 	maxBytes, entryBytes = 1 << 20, 256
-	// idleAfter is how long a sample that is not used keeps its place in a full store.
-	idleAfter = 15 * time.Minute
 )
 
 // Sample is one call of a statement.
@@ -31,9 +28,12 @@ type Sample struct {
 	// Database and User are "" if they are unknown.
 	Database, User string
 	// Own is true for a statement of the agent.
-	Own  bool
-	Time time.Time
-	used time.Time
+	Own bool
+	// Prepared is true if the client can run the statement again without sending its text.
+	Prepared bool
+	Time     time.Time
+	// read is the time of the last Get.
+	read time.Time
 }
 
 // Store is safe for concurrent use. The zero value keeps nothing.
@@ -45,7 +45,6 @@ type Store struct {
 type samples struct {
 	byDigest map[string]Sample
 	bytes    int
-	swept    time.Time
 }
 
 // Watch sets the instances that have samples, and forgets those of all others.
@@ -70,18 +69,20 @@ func (s *Store) Enabled(id string) bool {
 }
 
 // Add calls read unless the digest has a sample with a text. Keeping the first one keeps values from changing the plan.
-// read parses a client's text, so it runs without the lock, which the tick needs.
-func (s *Store) Add(id, digest string, now time.Time, read func() Sample) {
+// read parses a client's text, so it runs without the lock, which the tick needs. Add returns the digests whose
+// samples have made room.
+func (s *Store) Add(id, digest string, now time.Time, read func() Sample) (evicted []string) {
 	all := s.reserve(id, digest, now)
 	if all == nil {
-		return
+		return nil
 	}
 	x := read()
-	x.Time, x.used = now, now
+	x.Time = now
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all.put(digest, x)
+	return all.trim(now)
 }
 
 // reserve returns nil unless a sample is wanted. It stores an empty one, so that a text on which the parser fails is not
@@ -94,44 +95,33 @@ func (s *Store) reserve(id, digest string, now time.Time) *samples {
 		return nil
 	}
 	old, known := all.byDigest[digest]
-	if known && (old.Text != "" || now.Sub(old.Time) < time.Minute) || !known && !all.hasRoom(now) {
+	if known && (old.Text != "" || now.Sub(old.Time) < time.Minute) {
 		return nil
 	}
-	old.Time, old.used = now, now
+	old.Time = now
 	all.put(digest, old)
 	return all
 }
 
 func (all *samples) put(digest string, x Sample) {
 	if old, known := all.byDigest[digest]; known {
-		all.bytes -= entryBytes + len(old.Text)
+		all.bytes -= old.size()
+		x.read = old.read
 	}
 	all.byDigest[digest] = x
-	all.bytes += entryBytes + len(x.Text)
+	all.bytes += x.size()
 }
 
-func (all *samples) hasRoom(now time.Time) bool {
-	if all.bytes >= maxBytes && now.Sub(all.swept) > time.Minute {
-		all.swept = now
-		maps.DeleteFunc(all.byDigest, func(_ string, x Sample) bool {
-			idle := now.Sub(x.used) > idleAfter
-			if idle {
-				all.bytes -= entryBytes + len(x.Text)
-			}
-			return idle
-		})
-	}
-	return all.bytes < maxBytes
-}
+func (x Sample) size() int { return entryBytes + len(x.Text) }
 
-// Get returns the zero Sample if there is none.
+// Get returns the zero Sample if there is none. A sample that is read is evicted last.
 func (s *Store) Get(id, digest string, now time.Time) (x Sample) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if all := s.instances[id]; all != nil {
 		x = all.byDigest[digest]
 		if !x.Time.IsZero() {
-			x.used = now
+			x.read = now
 			all.byDigest[digest] = x
 		}
 	}

@@ -32,14 +32,18 @@ func TestStoreIsOptInAndBounded(t *testing.T) {
 	s.Watch([]string{"db"})
 	require.Equal(t, "first", add("a", "first"))
 	require.Equal(t, "first", add("a", "second"))
-	for i := range maxBytes / len(text) {
-		add(fmt.Sprint(i), text)
+	s.Add("db", "prepared", now, func() Sample { return Sample{Text: text, Prepared: true} })
+
+	var evicted []string
+	for i := range 3 * maxBytes / len(text) {
+		now = now.Add(time.Millisecond)
+		evicted = append(evicted, s.Add("db", fmt.Sprint(i), now, func() Sample { return Sample{Text: text} })...)
+		require.LessOrEqual(t, s.instances["db"].bytes, maxBytes)
 	}
-	require.Empty(t, add("b", text))
-	now = now.Add(2 * idleAfter)
-	s.Get("db", "a", now)
-	require.NotEmpty(t, add("b", text), "idle samples make room")
-	require.Equal(t, "first", s.Get("db", "a", now).Text)
+	require.Contains(t, evicted, "0")
+	require.NotEmpty(t, add("b", text), "one-time texts make room")
+	require.NotEmpty(t, s.Get("db", "prepared", now).Text, "its text does not arrive again")
+	require.Equal(t, "first", s.Get("db", "a", now).Text, "it is in use")
 	s.Watch(nil)
 	s.Watch([]string{"db"})
 	require.Zero(t, s.Get("db", "a", now))
