@@ -64,6 +64,7 @@ func (a *Agent) newPlans() *plans.Tracker {
 	return plans.New(plans.Config{
 		Budgets: budgets,
 		Samples: a.records.Samples(), Steps: a.trends, Text: a.probe.DigestText,
+		Logins: func(id string) []state.Session { return a.records.Recorder().OpenLogins(id) },
 		Open: func(ctx context.Context, in *state.Instance) plans.Planner {
 			return planner.New(in.Engine, budgets.Of(in.ID), func(database string) (activeprobe.Conn, error) {
 				c, _, err := a.dialer().Dial(ctx, in, database)

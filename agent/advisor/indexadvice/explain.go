@@ -66,8 +66,12 @@ func (q *Query) explainAdvice(e *Explanation, a Advice) {
 
 	for _, key := range q.ForeignKeys {
 		if key.Table == a.Table && slices.Contains(key.Columns, a.Keys[0].Column) {
-			e.note("each deleted row makes the server scan %s for its foreign key on %s, which the plan does not show",
-				a.Table.Table, strings.Join(key.Columns, ", "))
+			row := "deleted row"
+			if key.Updated {
+				row = "row whose key changes"
+			}
+			e.note("each %s makes the server scan %s for its foreign key on %s, which the plan does not show",
+				row, a.Table.Table, strings.Join(key.Columns, ", "))
 		}
 	}
 }

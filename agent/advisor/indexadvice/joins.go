@@ -95,7 +95,7 @@ func (q *Query) unindexedJoins() (all []candidate) {
 	return all
 }
 
-// unindexedForeignKeys returns a candidate for each large table that a DELETE scans for references to its rows.
+// unindexedForeignKeys returns a candidate for each large table that a write scans for references to its rows.
 func (q *Query) unindexedForeignKeys() (all []candidate) {
 	if q.Usage.Rows != nil && *q.Usage.Rows == 0 {
 		return nil

@@ -52,8 +52,10 @@ type Usage struct {
 	Mean time.Duration
 }
 
-// ForeignKey has the columns by which a DELETE searches another table for each of its rows.
+// ForeignKey has the columns by which a DELETE, or an UPDATE of a key, searches another table for each of its rows.
 type ForeignKey struct {
+	// Updated is true for an UPDATE.
+	Updated bool
 	Table   *catalog.Table
 	Columns []string
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/advisor/indexadvice"
-	"github.com/mooring-dev/mooring/agent/sql/sqlshape"
 )
 
 // advise adds the indexes that would help, and says where it could not look for one.
@@ -50,8 +49,9 @@ func (r *Result) addGap(reason string) {
 
 // addUnplannedWork completes the query with the foreign keys, which its plan does not show, and with the lengths of its keys.
 func (p *Planner) addUnplannedWork(r *Result, d *draft) error {
-	if target := tableOf(d.root, r.Tables); target != nil && d.statement.Verb == sqlshape.Delete {
-		keys, complete, err := p.foreignKeys(target)
+	target := tableOf(d.root, r.Tables)
+	if target != nil {
+		keys, complete, err := p.foreignKeys(target, d.statement)
 		if err != nil {
 			return err
 		}

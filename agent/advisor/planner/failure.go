@@ -35,9 +35,16 @@ const (
 type Failure struct {
 	Reason string
 	Kind   Kind
+	// NoLogin is true if it affects all statements of the database.
+	NoLogin bool
+	// Missing has those of Statement.Requires that the session would not find.
+	Missing []string
 }
 
 func (f *Failure) Error() string { return f.Reason }
+
+// IsForeign reports whether the statement does not fit the tables of the database.
+func (f *Failure) IsForeign() bool { return len(f.Missing) > 0 || f == errNoTable }
 
 var (
 	errMalformed = &Failure{Reason: "the server's reply cannot be read"}
@@ -132,10 +139,10 @@ func loginFailure(database string, err error) *Failure {
 	case budget.IsDeclined(err):
 		return failureOf(err)
 	case f.Reason == activeprobe.ReasonBusy:
-		return &Failure{"no connection is free for plans (" + f.Detail + "): check the account's connection limit", Unreachable}
+		return &Failure{Reason: "no connection is free for plans (" + f.Detail + "): check the account's connection limit", Kind: Unreachable}
 	case database != "" && (f.Reason == activeprobe.ReasonDenied || f.Reason == activeprobe.ReasonSchema || f.Reason == activeprobe.ReasonAuth):
 		return &Failure{Reason: fmt.Sprintf("the probe's account cannot log in to database %q (%s): "+
-			"grant CONNECT, and allow it in pg_hba.conf", database, f.Detail)}
+			"grant CONNECT, and allow it in pg_hba.conf", database, f.Detail), NoLogin: true}
 	}
-	return &Failure{"the agent cannot log in: " + err.Error(), Unreachable}
+	return &Failure{Reason: "the agent cannot log in: " + err.Error(), Kind: Unreachable}
 }

@@ -38,7 +38,7 @@ var (
 
 func (m mongodb) plan(s Statement) (*draft, error) {
 	if command, _, _ := strings.Cut(s.Normalized, " "); !slices.Contains(mongoPlanned, command) {
-		return nil, &Failure{"only commands that search a collection have a plan", Permanent}
+		return nil, &Failure{Reason: "only commands that search a collection have a plan", Kind: Permanent}
 	}
 	if err := m.connect("", func() error { return nil }); err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func (m mongodb) plan(s Statement) (*draft, error) {
 		for line := range strings.Lines(operations) {
 			d := mongoDraft(s, strings.Split(strings.TrimSuffix(line, "\n"), "\t"))
 			if found != nil && d != nil && fingerprint(found.root) != fingerprint(d.root) {
-				return nil, &Failure{"similar operations are running with different plans", Passing}
+				return nil, &Failure{Reason: "similar operations are running with different plans", Kind: Passing}
 			} else if d != nil {
 				found = d
 			}
@@ -65,7 +65,7 @@ func (m mongodb) plan(s Statement) (*draft, error) {
 		}
 		time.Sleep(mongoPause)
 	}
-	return nil, &Failure{"MongoDB reports the plan of an operation only while it runs, and none was seen running", Passing}
+	return nil, &Failure{Reason: "MongoDB reports the plan of an operation only while it runs, and none was seen running", Kind: Passing}
 }
 
 // mongoDraft returns nil unless an operation has the digest's command and collection, and only fields of its text.

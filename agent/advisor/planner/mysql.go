@@ -132,6 +132,11 @@ func (m *mysql) plan(s Statement) (*draft, error) {
 		return nil, err
 	}
 
+	err = m.checkRequired(s)
+	if err != nil {
+		return nil, err
+	}
+
 	d, err := m.newDraft(s.Database, parsed)
 	if err != nil {
 		return nil, err

@@ -48,6 +48,8 @@ type Statement struct {
 	Types  []uint32
 	// Database and User are those of that call, or "" if they are unknown.
 	Database, User string
+	// Requires is set if the statement is only presumed to run there. Without these tables, the server is not asked for a plan.
+	Requires []string
 	// Usage stands in for the values of a prepared statement, which the agent does not read.
 	Usage indexadvice.Usage
 }
@@ -62,6 +64,7 @@ type Result struct {
 	Notes  []string
 	// Gaps say where Mooring did not or cannot look for an index. They are also in Notes.
 	Gaps []string
+	Reach
 }
 
 // engine plans statements in one session.
@@ -75,6 +78,7 @@ type draft struct {
 	basis, database string
 	statement       *sqlshape.Statement
 	notes           []string
+	reach           Reach
 	// guesses say which of several tables of the same name it is for.
 	guesses []string
 	// estimator is nil if the server cannot tell how many rows a condition selects.
@@ -136,6 +140,7 @@ func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 		},
 		Notes: slices.Concat(d.guesses, d.notes),
 		Gaps:  d.guesses,
+		Reach: d.reach,
 	}
 	if d.statement == nil {
 		return r, nil
@@ -145,6 +150,7 @@ func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 	if err := p.describe(r, d, s); err != nil {
 		return nil, failureOf(err)
 	}
+	r.SessionTables = sessionTables(d.statement, r.Tables)
 	if foldedName.MatchString(s.Normalized) && slices.ContainsFunc(r.Tables, isNumbered) {
 		r.addGap("the digest stands for several numbered tables, and the plan is for those of one call: the others can need the same indexes")
 	}

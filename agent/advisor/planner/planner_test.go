@@ -232,6 +232,7 @@ func TestPostgreSQL(t *testing.T) {
 	})
 	t.Run("values", func(t *testing.T) { checkValuesOnPostgreSQL(t, s) })
 	t.Run("budget", func(t *testing.T) { checkBudget(t, s) })
+	t.Run("tenants", func(t *testing.T) { checkTenantsOnPostgreSQL(t, s) })
 	t.Run("privileges", func(t *testing.T) {
 		const calls = "SELECT * FROM tiny WHERE id = count_call()"
 		s.check(t, []planCase{
@@ -278,12 +279,49 @@ ALTER TABLE jobs ADD FOREIGN KEY (order_id) REFERENCES orders; CREATE INDEX jobs
 		{name: "other type", sql: "SELECT id FROM orders WHERE customer_id = 73519.5", gap: "another type"},
 		{name: "expression", sql: "SELECT id FROM orders WHERE doc ->> 'kind' = 'hush'", gap: "orders.doc.*expression"},
 		{name: "foreign key", sql: "DELETE FROM orders WHERE id = 7", advice: `"jobs" \("order_id"\)`, note: "foreign key"},
+		{name: "referenced key", sql: "UPDATE orders SET ID = -id WHERE id IN (5, -5)", advice: `"jobs" \("order_id"\)`, note: "key changes"},
+		{name: "other column", sql: "UPDATE orders SET note = 'hush' WHERE id = 7"},
+		{
+			name: "cascading key", sql: "UPDATE holder SET id = -id WHERE id = 5", advice: `^[^;]*"swipe" \("card"\);$`,
+			before: `CREATE TABLE holder (id int PRIMARY KEY); CREATE TABLE card (id int PRIMARY KEY REFERENCES holder ON UPDATE CASCADE);
+INSERT INTO holder SELECT generate_series(1, 5000); INSERT INTO card TABLE holder; CREATE TABLE swipe (card int REFERENCES card);
+INSERT INTO swipe SELECT 1 + n % 5000 FROM generate_series(1, 20000) n; ANALYZE holder, card, swipe`,
+			after: "DROP TABLE swipe, card, holder",
+		},
 		{
 			name: "row security", before: "ALTER TABLE jobs ENABLE ROW LEVEL SECURITY", sql: "SELECT id FROM jobs WHERE order_id = 7",
 			advice: `\("order_id"\)`, gap: "row security",
 		},
 	})
 	s.run(t, "DROP TABLE jobs")
+}
+
+func checkTenantsOnPostgreSQL(t *testing.T, s *server) {
+	for _, tenant := range []string{"north", "south"} {
+		s.run(t, fmt.Sprintf(`CREATE SCHEMA %s; CREATE TABLE %[1]s.invoice AS SELECT n id, n %% 20000 payer FROM generate_series(1, 50000) n;
+GRANT USAGE ON SCHEMA %[1]s TO mooring_planner; GRANT SELECT ON %[1]s.invoice TO mooring_planner; ANALYZE %[1]s.invoice`, tenant))
+	}
+	s.run(t, "CREATE INDEX ON north.invoice (payer)")
+	defer s.run(t, "DROP SCHEMA north, south CASCADE")
+
+	p := s.planner(t)
+	statement := s.statement(planCase{sql: "SELECT id FROM invoice WHERE payer = 7"})
+	statement.User = "north"
+	north, err := p.Plan(statement, true)
+	require.NoError(t, err)
+	assert.Empty(t, north.Advice)
+	assert.Equal(t, Reach{SessionTables: []string{"invoice"}, Schema: "north", OtherSchemas: []string{"south"}}, north.Reach)
+
+	statement.User = "south"
+	statement.Requires = north.SessionTables
+	south, err := p.Plan(statement, true)
+	require.NoError(t, err)
+	require.Len(t, south.Advice, 1)
+	assert.Equal(t, "south", south.Advice[0].Table.Schema)
+
+	statement.User = "visitor"
+	_, err = p.Plan(statement, true)
+	assert.Equal(t, []string{"invoice"}, failureOf(err).Missing)
 }
 
 func checkBudget(t *testing.T, s *server) {

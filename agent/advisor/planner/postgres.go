@@ -96,12 +96,18 @@ func (p *postgres) plan(s Statement) (*draft, error) {
 		return nil, err
 	}
 
+	err = s.checkRequired(func(table string) bool { return path.schemaOf(table, tables) != "" })
+	if err != nil {
+		return nil, err
+	}
+
 	d := &draft{
 		basis:     agentpb.BasisGeneric,
 		database:  p.features.Database,
 		statement: parsed,
 	}
 	path, d.guesses = path.completed(unqualified(parsed), tables)
+	d.reach = path.reach(unqualified(parsed), tables)
 	targetSchema := path.schemaOf(parsed.Target.Name, tables)
 
 	if len(parsed.Query.List) == 0 {

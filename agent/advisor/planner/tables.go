@@ -16,8 +16,6 @@ import (
 const (
 	// maxTables limits the catalog queries for one plan.
 	maxTables = 24
-	// maxReferences limits the tables that are read because a DELETE checks their foreign keys.
-	maxReferences = 16
 	// largeScan is the number of rows from which a table that the catalog lacks is a gap in the advice.
 	largeScan = 1000
 )
@@ -196,31 +194,4 @@ func (d *draft) undescribed(tables []*catalog.Table) (names []string) {
 		}
 	}
 	return names
-}
-
-// foreignKeys returns those that a DELETE from a table checks, directly or through a cascade. complete is false if
-// there are too many.
-func (p *Planner) foreignKeys(target *catalog.Table) (keys []indexadvice.ForeignKey, complete bool, _ error) {
-	emptied := []*catalog.Table{target}
-	for i := 0; i < len(emptied); i++ {
-		for _, reference := range emptied[i].ReferencedBy {
-			if len(keys) == maxReferences {
-				return keys, false, nil
-			}
-
-			t, err := p.session.table(reference.Name)
-			if err != nil {
-				return nil, false, err
-			}
-			if t == nil {
-				continue
-			}
-
-			keys = append(keys, indexadvice.ForeignKey{Table: t, Columns: reference.Columns})
-			if reference.Cascades && !slices.Contains(emptied, t) {
-				emptied = append(emptied, t)
-			}
-		}
-	}
-	return keys, true, nil
 }

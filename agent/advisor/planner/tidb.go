@@ -63,6 +63,10 @@ func (t *tidb) plan(s Statement) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
+	err = t.checkRequired(s)
+	if err != nil {
+		return nil, err
+	}
 	executed, database, err := t.executed(s)
 	if err != nil {
 		return nil, err

@@ -51,15 +51,15 @@ func (c *candidates) add(statement *agentpb.WorkloadStatement, e *entry) {
 		return
 	}
 
-	c.addResult(statement, e.result, e.shareOf(e.result.Plan.GetDatabase()))
-	for _, use := range e.otherDatabases() {
-		if use.result != nil {
-			c.addResult(statement, use.result, e.shareOf(use.name))
+	examined, _ := e.examinedTenants()
+	for i, share := range sharesOf(examined) {
+		if examined[i].result != nil {
+			c.addResult(statement, examined[i].result, share)
 		}
 	}
 }
 
-// addResult takes the advice for the share of a statement's time that it spends in one database.
+// addResult takes the advice for the share of a statement's time that it spends for one tenant.
 func (c *candidates) addResult(statement *agentpb.WorkloadStatement, result *planner.Result, share float64) {
 	var database string
 	if c.dialect == indexadvice.Postgres {

@@ -59,8 +59,10 @@ type entry struct {
 	mean time.Duration
 	// heavy is true once it was among the heaviest of a step.
 	heavy bool
-	// databases has those in which calls were seen, the busiest first. It is replaced, and never modified.
-	databases []databaseUse
+	// user is that of the result. tenants has the busiest first, and crowded is true if there are more.
+	user    string
+	tenants []tenantUse
+	crowded bool
 }
 
 func (e *entry) isNamed(now time.Time) bool { return now.Sub(e.named) < 2*trend.Step }

@@ -48,7 +48,13 @@ func (t *Tracker) Evidence(id, digest string, since time.Time) (lines []string, 
 		lines = append(lines, fmt.Sprintf("missing index (%s): %s", first.Verdict(), first.GetDdl()))
 		ddl = cmp.Or(ddl, first.GetDdl())
 	}
-	return append(lines, e.staleTables()...), ddl
+
+	examined, _ := e.examinedTenants()
+	elsewhere, _ := differences(examined, &examined[0])
+	if len(elsewhere) > 0 {
+		lines = append(lines, "that is the plan of "+examined[0].label())
+	}
+	return slices.Concat(lines, e.staleTables(), elsewhere), ddl
 }
 
 // planLines describes plans, which have the latest first, from the one before a problem.

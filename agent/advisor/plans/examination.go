@@ -55,9 +55,10 @@ func (x *instance) nextToExamine(digests []string, now time.Time) string {
 		return ""
 	}
 
+	lacksAdvice := func(use tenantUse) bool { return x.isStale(use.planned, now) }
 	for _, digest := range digests {
 		e := x.entries[digest]
-		if e == nil || x.needsAdvice(e, now) || len(x.dueDatabases(e, now)) > 0 {
+		if e == nil || x.needsAdvice(e, now) || x.dueTenant(e, lacksAdvice) != nil {
 			return digest
 		}
 	}
@@ -126,14 +127,15 @@ func withSlot(ctx context.Context, slots chan struct{}, do func()) {
 // examinationJob has the statements that an examination has not reached.
 type examinationJob struct {
 	digests []string
-	// databases has those in which the current statement has yet to be planned.
-	current   *entry
-	databases []databaseUse
-	failures  int
+	// tenant is the next for which the current statement is planned, or nil. began is when its first plan did.
+	current  *entry
+	tenant   *tenantUse
+	began    time.Time
+	failures int
 }
 
 func (job *examinationJob) continues() bool {
-	return len(job.digests)+len(job.databases) > 0 && job.failures < maxExaminationFailures
+	return (len(job.digests) > 0 || job.tenant != nil) && job.failures < maxExaminationFailures
 }
 
 // examineSome takes one turn. The caller must hold busy.
@@ -156,10 +158,10 @@ func (x *instance) examineSome(ctx context.Context, in *state.Instance, job *exa
 
 // examineNext makes at most one plan.
 func (x *instance) examineNext(p Planner, job *examinationJob) (failure *planner.Failure) {
-	if len(job.databases) > 0 {
-		use := job.databases[0]
-		job.databases = job.databases[1:]
-		return x.planElsewhere(p, job.current, use)
+	if job.tenant != nil {
+		failure = x.planElsewhere(p, job.current, *job.tenant)
+		x.selectTenant(job)
+		return failure
 	}
 
 	e, needsAdvice := x.dueEntry(job.digests[:1])
@@ -171,11 +173,19 @@ func (x *instance) examineNext(p Planner, job *examinationJob) (failure *planner
 		failure = x.plan(p, e, true, 0)
 	}
 
+	job.current = e
+	job.began = time.Now()
+	x.selectTenant(job)
+	return failure
+}
+
+// selectTenant chooses each tenant of the current statement at most once.
+func (x *instance) selectTenant(job *examinationJob) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	job.current = e
-	job.databases = x.dueDatabases(e, time.Now())
-	return failure
+
+	now := time.Now()
+	job.tenant = x.dueTenant(job.current, func(use tenantUse) bool { return use.planned.Before(job.began) && x.isStale(use.planned, now) })
 }
 
 // dueEntry returns nil if none of the digests is due.

@@ -51,6 +51,9 @@ type instance struct {
 	denials     int
 	baselines   baselines
 	examination examination
+	// connected has the tenants with open sessions, as of the last readLogins.
+	connected []tenant
+	obstacles map[obstacleKey]obstacle
 }
 
 // start reports whether a round is due, and then holds busy.
@@ -198,6 +201,10 @@ func (x *instance) round(ctx context.Context, in *state.InstanceStatus, step *tr
 		if f == nil || f.Kind != planner.Permanent {
 			x.tracked.Allow()
 		}
+		if f == nil && j.reason == namedByFinding {
+			x.readLogins(in.Engine)
+			x.planTenants(ctx, p, j.entry, olderThan(heavyPeriod))
+		}
 		if f != nil && f.Kind == planner.Unreachable {
 			return
 		}
@@ -235,6 +242,7 @@ func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *p
 	result.Plan.PodUid = x.podUID
 
 	e.sampled = one.Time
+	e.user = one.User
 	if e.succeeded(result, advise, now) {
 		x.changes = append(x.changes, state.Change{Time: now.Round(0), Kind: state.ChangePlan, Detail: "digest " + e.digest})
 	}

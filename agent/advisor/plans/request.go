@@ -56,7 +56,7 @@ func (t *Tracker) Request(ctx context.Context, in *state.Instance, digest string
 
 	reply.Plans = e.plans
 	if reply.Unavailable == "" && e.result != nil {
-		x.describe(e, entries, in.Engine, reply)
+		x.describeLeader(e, entries, in.Engine, reply)
 	}
 
 	return reply
@@ -68,7 +68,9 @@ func (x *instance) copyEntries() map[string]*entry {
 	defer x.mu.Unlock()
 	entries := make(map[string]*entry, len(x.entries))
 	for digest, e := range x.entries {
-		entries[digest] = new(*e)
+		copied := *e
+		copied.tenants = slices.Clone(e.tenants)
+		entries[digest] = &copied
 	}
 	return entries
 }
@@ -88,6 +90,12 @@ func (x *instance) refresh(ctx context.Context, in *state.Instance, reply *agent
 		return ""
 	}
 
+	x.readLogins(in.Engine)
+	isTenantDue := olderThan(cachedFor)
+	if force {
+		isTenantDue = olderThan(0)
+	}
+
 	x.mu.Lock()
 	now := time.Now()
 	e := x.entry(reply.Digest, now)
@@ -96,18 +104,54 @@ func (x *instance) refresh(ctx context.Context, in *state.Instance, reply *agent
 	if e.failure != nil {
 		due = age >= e.pause || force && age >= min(e.pause, requestedRetry) || force && in.Engine == state.MongoDB
 	}
+	tenantsDue := x.dueTenant(e, isTenantDue) != nil
 	x.mu.Unlock()
-	if !due {
+	if !due && !tenantsDue {
 		return ""
 	}
-	if err := x.cfg.Budgets.Of(x.id).Wait(ctx, 0); err != nil {
-		return err.Error()
+
+	if due {
+		err := x.cfg.Budgets.Of(x.id).Wait(ctx, 0)
+		if err != nil {
+			return err.Error()
+		}
 	}
+
 	// A user who stops waiting must not leave a failure behind. The connection has timeouts of its own.
 	p := x.cfg.Open(context.WithoutCancel(ctx), in)
 	defer p.Close()
-	x.plan(p, e, true, 0)
+	if due {
+		x.plan(p, e, true, 0)
+	}
+	x.planTenants(ctx, p, e, isTenantDue)
 	return ""
+}
+
+// describeLeader describes the plan of the tenant that spends the time, and says how the others differ.
+func (x *instance) describeLeader(e *entry, entries map[string]*entry, engine state.Engine, reply *agentpb.QueryPlanReply) {
+	examined, _ := e.examinedTenants()
+	leader := leadingTenant(examined)
+	shown := &examined[leader]
+
+	view := e
+	if leader > 0 {
+		view = &entry{digest: e.digest, sampled: e.sampled}
+		view.succeeded(shown.result, true, shown.planned)
+		reply.Plans = view.plans
+	}
+	x.describe(view, entries, engine, reply)
+
+	notes, needsIndex := differences(examined, shown)
+	if len(notes) > 0 {
+		reply.Notes = append(reply.Notes, "the plan is that of "+shown.label())
+	}
+	if leader > 0 && shown.seen == 0 {
+		reply.Notes = append(reply.Notes, "no call was seen running there, but it has sessions and the most costly plan")
+	}
+
+	gaps := e.gapsElsewhere(shown)
+	reply.Notes = slices.Concat(reply.Notes, notes, gaps)
+	reply.AdviceIncomplete = reply.AdviceIncomplete || needsIndex || len(gaps) > 0
 }
 
 // describe adds the catalog and the advice.

@@ -51,6 +51,8 @@ type Config struct {
 	Budgets *budget.Ledger
 	// Text returns the normalized text of a digest, or "".
 	Text func(id, digest string) string
+	// Logins returns the databases, users and applications of an instance's open sessions.
+	Logins func(id string) []state.Session
 	// Open returns a planner whose connection ends with ctx.
 	Open func(ctx context.Context, in *state.Instance) Planner
 	// Stored returns the plans of an instance that are on disk, oldest first.
@@ -110,7 +112,7 @@ func (t *Tracker) Update(ctx context.Context, snap *state.Snapshot) {
 			continue
 		}
 		x := t.track(&in.Instance)
-		x.observeDatabases(in.Sessions)
+		x.observeTenants(in)
 		if x.startExamination(in, snap.Time) {
 			t.rounds.Go(func() { x.examine(ctx, in, t.slots) })
 		}

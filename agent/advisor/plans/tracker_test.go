@@ -50,6 +50,9 @@ type rig struct {
 	usage      indexadvice.Usage
 	// database is that of a statement that names none.
 	database string
+	// logins are the open sessions. planFor, if set, plans lookup.
+	logins  []state.Session
+	planFor func(planner.Statement) (*planner.Result, error)
 }
 
 func run(t *testing.T, test func(*rig)) {
@@ -66,6 +69,7 @@ func run(t *testing.T, test func(*rig)) {
 func (r *rig) restart() {
 	r.Tracker = New(Config{
 		Budgets: &r.budgets,
+		Logins:  func(string) []state.Session { return r.logins },
 		Samples: &r.samples, Steps: r, Text: func(_, digest string) string { return r.texts[digest] },
 		Open:   func(context.Context, *state.Instance) Planner { return r },
 		Stored: func(context.Context, string) []*agentpb.ExecutionPlan { return r.stored },
@@ -91,6 +95,10 @@ func (r *rig) Plan(s planner.Statement, advise bool) (*planner.Result, error) {
 	r.attempts++
 	if r.failure != nil {
 		return nil, r.failure
+	}
+
+	if r.planFor != nil {
+		return r.planFor(s)
 	}
 
 	result.Plan.Fingerprint, result.Plan.Root = r.operator, &agentpb.PlanNode{Operator: r.operator, Table: "t", Access: "any"}

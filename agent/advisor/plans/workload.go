@@ -96,6 +96,7 @@ func (t *Tracker) Workload(ctx context.Context, in *state.InstanceStatus, r *age
 	}
 
 	x := t.track(&in.Instance)
+	x.readLogins(in.Engine)
 	statements, period := x.statementsOf(in, time.Now())
 	reply := &agentpb.IndexWorkloadReply{Period: durationpb.New(period)}
 
@@ -165,5 +166,7 @@ func (e *entry) unexamined() string {
 	case e == nil || !e.advised:
 		return "it has not been planned yet"
 	}
-	return strings.Join(slices.Concat(e.result.Gaps, e.gapsElsewhere()), "; ")
+
+	own := e.ownUse()
+	return strings.Join(slices.Concat(e.result.Gaps, e.gapsElsewhere(&own)), "; ")
 }

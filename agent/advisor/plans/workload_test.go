@@ -161,7 +161,7 @@ func TestAStatementIsExaminedInEachDatabaseInWhichItRuns(t *testing.T) {
 		assert.Empty(t, plan.Unexamined)
 
 		plan = runIn(strings.Split("abcdefghijklmnopqrstuvwxyz", "")...)
-		assert.Len(t, plan.Add, 1+maxOtherDatabases)
+		assert.Len(t, plan.Add, 1+maxOtherTenants)
 		require.Len(t, plan.Unexamined, 1)
 		assert.Contains(t, plan.Unexamined[0].Reason, "more databases")
 		r.Wait()

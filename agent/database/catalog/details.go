@@ -32,8 +32,11 @@ type Details struct {
 type Referrer struct {
 	Name
 	Columns []string
-	// Cascades is true for ON DELETE CASCADE.
-	Cascades bool
+	// Referenced has the columns of the other table.
+	Referenced []string
+	// Cascades is true for ON DELETE CASCADE, and UpdateCascades for ON UPDATE CASCADE.
+	Cascades       bool
+	UpdateCascades bool
 }
 
 // IndexDetails has what index advice needs of an index of PostgreSQL besides its keys.

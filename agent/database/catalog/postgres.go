@@ -69,7 +69,9 @@ WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped`
 
 // postgresReferrers finds foreign keys through pg_depend, because pg_constraint has no index on the referenced table.
 const postgresReferrers = `SELECT json_agg(json_build_object('Schema', s.nspname, 'Table', r.relname, 'Cascades', f.confdeltype = 'c',
-	'Columns', (SELECT json_agg(attname ORDER BY attnum) FROM pg_attribute WHERE attrelid = r.oid AND attnum = ANY (f.conkey)))
+	'Columns', (SELECT json_agg(attname ORDER BY attnum) FROM pg_attribute WHERE attrelid = r.oid AND attnum = ANY (f.conkey)),
+	'UpdateCascades', f.confupdtype = 'c',
+	'Referenced', (SELECT json_agg(attname ORDER BY attnum) FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY (f.confkey)))
 	ORDER BY r.relpages DESC, f.oid)
 FROM pg_constraint f JOIN pg_class r ON r.oid = f.conrelid JOIN pg_namespace s ON s.oid = r.relnamespace
 WHERE f.oid = ANY (ARRAY(SELECT objid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid = c.oid

@@ -14,6 +14,37 @@ func (r *Recorder) Identity(id string, number uint64, client netip.AddrPort) sta
 	return state.Session{User: rec.User, Database: rec.Database, Application: rec.Application, Client: rec.Client}
 }
 
+// OpenLogins returns each combination of a database, a user and an application that an instance's sessions have, in any
+// order. It searches all sessions of the node.
+func (r *Recorder) OpenLogins(id string) (all []state.Session) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	known := map[packedSession]bool{}
+	add := func(who packedSession) {
+		names := packedSession{names: who.names}
+		if known[names] {
+			return
+		}
+
+		known[names] = true
+		s := names.unpack()
+		all = append(all, state.Session{Database: s.Database, User: s.user, Application: s.Application})
+	}
+
+	for c, who := range r.sessions {
+		if c.id == id {
+			add(who)
+		}
+	}
+	for p, who := range r.inherited {
+		if p.id == id {
+			add(who)
+		}
+	}
+	return all
+}
+
 // ApplicationAt returns the application of a user's connection from a client address. It returns "" if that is unknown
 // or ambiguous. Unlike Identity, it searches all sessions of the node.
 func (r *Recorder) ApplicationAt(id, user string, client netip.AddrPort) string {
