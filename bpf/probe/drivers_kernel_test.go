@@ -36,6 +36,7 @@ func TestPostgresDriverMessages(t *testing.T) {
 		t.Run("tracing comments", l.comments)
 		t.Run("portals and cursors", l.cursors)
 		t.Run("long errors", l.longErrors)
+		t.Run("long notices", l.longNotices)
 		t.Run("a client that gives up", l.abandoned)
 		t.Run("a client that pauses before its Sync", l.paused)
 		t.Run("where the time goes", l.timeSplit)
@@ -171,6 +172,36 @@ func (l *driverLab) longErrors(t *testing.T) {
 	}
 	requireCounts(t, l.timer, id, counts{"select!": 6})
 	requireErrors(t, l.timer, id, map[string]uint64{"22P02": 6})
+}
+
+// longNotices sends statements whose notices follow their results, because the server raises them at the Sync.
+func (l *driverLab) longNotices(t *testing.T) {
+	c := l.dial(t)
+	require.False(t, c.Query(`CREATE TEMPORARY TABLE loud (size int, level text);
+CREATE FUNCTION pg_temp.shout() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+	RAISE NOTICE '%', repeat('x', NEW.size);
+	IF NEW.level = 'error' THEN RAISE '%', repeat('x', NEW.size); END IF;
+	RETURN NULL;
+END $$;
+CREATE CONSTRAINT TRIGGER shout AFTER INSERT ON loud INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION pg_temp.shout();
+LOAD 'auto_explain'; SET auto_explain.log_level = notice; SET auto_explain.log_min_duration = 0`).Error)
+
+	id := l.watch(t)
+	fails := func(sql string) bool {
+		return c.Send(pgParse("", sql) + pgBind("") + pgDescribe() + pgExecute() + pgSync()).Error
+	}
+	for _, size := range []int{1000, 9000, 70000} {
+		// The plan quotes the text.
+		for _, rows := range []int{1, 5000} {
+			require.False(t, fails(fmt.Sprintf("SELECT generate_series(1, %d) /* %s */", rows, strings.Repeat("x", size))))
+		}
+	}
+	require.False(t, c.Query("SET auto_explain.log_min_duration = -1").Error)
+	for _, size := range []int{1000, 9000, 70000} {
+		require.False(t, fails(fmt.Sprintf("INSERT INTO loud VALUES (%d, 'notice') RETURNING size", size)))
+		require.True(t, fails(fmt.Sprintf("INSERT INTO loud VALUES (%d, 'error') RETURNING size", size)))
+	}
+	requireCounts(t, l.timer, id, counts{"select": 6, "set": 1, "insert": 3, "insert!": 3})
 }
 
 func (l *driverLab) paused(t *testing.T) {

@@ -156,7 +156,7 @@ static __always_inline int pg_read_error(struct connection *c, __u64 start __may
 		c->error = 1;
 		c->code = pg_code(at + 5, end);
 	} else {
-		c->pg.last[2] |= 1ULL << 56; /* a notice, which ends in the same way: see pg_reply_end */
+		c->pg.last[2] |= PG_NOTICE_MARK;
 	}
 	return 0;
 }

@@ -85,6 +85,27 @@ static __always_inline __u64 pg_reply_message(struct connection *c, __u8 *head, 
 	return at + 1 + big_endian(head + 1);
 }
 
+#ifdef QUERY_LEGACY
+#define pg_find_notice(of, at, end)
+#else
+/* The most messages that are skipped in search of a long notice. */
+#define PG_BEFORE_NOTICE 16
+
+/* pg_find_notice checks whether the send from at up to end, which starts a reply, ends inside a notice. */
+__noinline int pg_find_notice(connection_arg of, __u64 at, __u64 end)
+{
+	struct connection *c = connection_from_arg(of);
+	__u8 head[8] = {};
+
+	for (int i = 0; c && i < PG_BEFORE_NOTICE && at + 5 <= end && query_read(head, 5, at); i++) {
+		at += 1 + (__u64)big_endian(head + 1);
+		if (head[0] == 'N' && at > end)
+			c->pg.flags |= PG_IN_NOTICE;
+	}
+	return 0;
+}
+#endif
+
 /* pg_reply_start checks whether a reply starts with an error, with rows, or with COPY. */
 static __always_inline void pg_reply_start(struct connection *c, __u64 at, __u64 n)
 {
@@ -107,6 +128,9 @@ static __always_inline void pg_reply_start(struct connection *c, __u64 at, __u64
 	pg_reply_message(c, heads + 15, at == start + 15, at, end, full, &error_at);
 	if (unlikely(error_at))
 		c->code = pg_code(error_at + 5, end);
+	if (unlikely(full)) {
+		pg_find_notice(connection_to_arg(c), start, end);
+	}
 }
 
 #ifdef QUERY_LEGACY
@@ -183,6 +207,9 @@ static __always_inline int pg_last(const struct connection *c, __u64 *last, __u6
 	}
 	return 1;
 }
+
+/* In pg_state.last, this replaces the last zero byte of a notice, which otherwise ends as an error does. */
+#define PG_NOTICE_MARK (1ULL << 56)
 
 /* A ReadyForQuery without its last byte, the status. */
 #define PG_READY ('Z' | 5ULL << 32)
@@ -342,11 +369,21 @@ static __always_inline void pg_resync(struct connection *c, __u64 at, __u64 n)
 #endif
 
 /*
+ * pg_ends_notice takes the last 8 bytes of a send, which end in two zero bytes. A message's last field
+ * names the routine that raised it, and auto_explain reports a plan from explain_ExecutorEnd.
+ */
+static __always_inline int pg_ends_notice(const struct connection *c, __u64 last)
+{
+	return (c->pg.flags & PG_IN_NOTICE) || last == EIGHT('t', 'o', 'r', 'E', 'n', 'd', 0, 0);
+}
+
+/*
  * pg_reply_end checks whether a send ends in ReadyForQuery, which completes the reply.
  *
  * An ErrorResponse ends in two zero bytes and a CommandComplete does not, so those trigger the search
  * for an error. The server flushes an error immediately and sends ReadyForQuery separately. After
- * rows, that reveals an error that was too long to find.
+ * rows, that reveals an error that was too long to find, unless it was a notice or the transaction is
+ * still usable.
  */
 static __always_inline int pg_reply_end(struct connection *c, __u64 at, __u64 n)
 {
@@ -370,13 +407,18 @@ static __always_inline int pg_reply_end(struct connection *c, __u64 at, __u64 n)
 		if (c->pg.flags & PG_LOST)
 			c->flags |= CONN_UNSYNCED;
 		pg_flushed(c, last, n);
+		if (unlikely(!(last[2] >> 48)) && pg_ends_notice(c, last[2])) {
+			c->pg.flags &= ~PG_IN_NOTICE;
+			c->pg.last[2] |= PG_NOTICE_MARK;
+			return 0;
+		}
 		return !c->error && !(last[2] >> 48) && !full_buffer(n) ? SENT_MAYBE_ERROR : 0;
 	}
 	c->pg.last[2] = last[2]; /* no tag: see pg_resume */
 	if (!c->error && unlikely(!(last[2] & 0xffff))) {
 		if (n > 6)
 			maybe_error = SENT_MAYBE_ERROR;
-		else if ((c->pg.flags & PG_ROWS) && (c->pg.flags & (PG_DIRECT | PG_EXECUTED)))
+		else if ((c->pg.flags & PG_ROWS) && (c->pg.flags & (PG_DIRECT | PG_EXECUTED)) && last[2] >> 56 != 'T')
 			c->error = 1;
 	}
 	if (!c->error)

@@ -17,6 +17,7 @@
 #define PG_CUT_BIND (1 << 8)  /* the next receive starts in the statement name of a Bind */
 #define PG_COPY_IN (1 << 9)   /* copy.h tracks the message boundaries */
 #define PG_LOSS_COUNTED (1 << 10)
+#define PG_IN_NOTICE (1 << 11) /* a NoticeResponse continues in the next send */
 
 /* A bit of pg_state.bound: the unnamed portal has not been executed yet. */
 #define PG_BOUND 0x80
