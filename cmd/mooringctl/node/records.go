@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/verdict"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/cmd/mooringctl/plugin"
@@ -156,7 +157,7 @@ func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *rec
 		}
 		fmt.Fprintf(c.out, row, rec.GetTime().AsTime().Local().Format("15:04:05.000"), screen.Clean(rec.GetKind()), orDash(rec.GetClass()),
 			screen.Clean(rec.GetInstance()), orDash(rec.GetUser()), orDash(rec.GetClient()), rec.GetDuration().AsDuration().Round(time.Microsecond).String(),
-			fmt.Sprint(rec.GetRows()), orDash(rec.GetCode()), screen.Clean(recordText(rec)))
+			orDash(measure.RowsOf(rec)), orDash(rec.GetCode()), screen.Clean(recordText(rec)))
 	}
 }
 

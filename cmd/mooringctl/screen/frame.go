@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/api/units"
@@ -94,6 +95,8 @@ type Digest struct {
 	RowsPer float64 `json:"rowsPerCall"`
 	Errors  float64 `json:"errors"`
 	Text    string  `json:"text,omitempty"`
+	// RowsUnknown is true if RowsPer was not measured.
+	RowsUnknown bool `json:"rowsUnknown,omitempty"`
 	// ErrorsUnknown marks Errors and RowsPer as lower bounds.
 	ErrorsUnknown bool `json:"errorsUnknown,omitempty"`
 	// Batched is the part of Calls whose time, rows and errors are attributed to a batch. TimeUnknown is
@@ -220,6 +223,7 @@ func digestsOf(o, n *trend.Sample, s *trend.Summary) []Digest {
 		r := Digest{
 			Instance: n.ID, name: n.Name, ID: d.ID, Operation: known[d.ID].Operation, Text: known[d.ID].Text,
 			Load: s.Load(d.Active()), Calls: s.Rate(d.Calls), Mean: d.Mean().Seconds(), P99: d.P99.Seconds(), Errors: s.Rate(d.Errors),
+			RowsUnknown:   measure.RowsUnknown(state.Engine(n.Engine), known[d.ID].Operation, d.Rows),
 			ErrorsUnknown: repliesUnread(d.ID, state.Engine(n.Engine), s.Unread),
 			Batched:       s.Rate(d.Batched), TimeUnknown: d.Timed() == 0, Split: splitOf(s, d.Counts, load),
 		}
@@ -367,7 +371,7 @@ func (f *Frame) digestLines(columns int) []string {
 	}
 	for _, d := range slices.DeleteFunc(slices.Clone(f.Digests), f.isSummed) {
 		row := []string{units.CompactNumber(d.Load), units.FixedPercent(d.Share), units.CompactNumber(d.Calls), units.CompactDuration(toDuration(d.Mean)), units.CompactDuration(toDuration(d.P99)),
-			lowerBound(d.RowsPer, d.ErrorsUnknown), lowerBound(d.Errors, d.ErrorsUnknown)}
+			dash(!d.RowsUnknown || d.ErrorsUnknown, lowerBound(d.RowsPer, d.ErrorsUnknown)), lowerBound(d.Errors, d.ErrorsUnknown)}
 		if d.TimeUnknown {
 			row = append(row[:3], unknown, unknown, unknown, unknown)
 			if d.Load == 0 {

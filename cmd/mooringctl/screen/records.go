@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
@@ -119,7 +120,7 @@ func (v Records) execution(r query.Record) string {
 		r.End().In(v.Zone).Format(time.RFC3339Nano)))
 	for _, fact := range [][2]string{
 		{"statement", r.Text()}, {"digest", x.GetDigest()}, {"time", waitsText(x)}, {"error", x.GetCode()},
-		{"rows", fmt.Sprint(x.GetRows())}, {"user", x.GetUser()}, {"role", x.GetRole()}, {"database", x.GetDatabase()},
+		{"rows", measure.RowsOf(x)}, {"user", x.GetUser()}, {"role", x.GetRole()}, {"database", x.GetDatabase()},
 		{"client", strings.TrimSpace(x.GetClient() + " " + r.Workload)}, {"application", x.GetApplication()},
 		{"tables", strings.Join(x.GetTables(), ", ")}, {"tags", strings.Join(r.Tags(), ", ")},
 		{"audit rules", strings.Join(x.GetRules(), ", ")}, {"trace ID", r.TraceID()},

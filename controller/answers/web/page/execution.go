@@ -9,6 +9,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -47,7 +48,7 @@ func (p *recordsPage) execution(r query.Record) g.Node {
 	}
 	fact("User", joined(x.GetUser(), prefixed("role ", x.GetRole()), prefixed("database ", x.GetDatabase())))
 	fact("Client", joined(r.Workload, x.GetClient(), x.GetApplication(), prefixed("through ", x.GetProxy())))
-	fact("Rows", fmt.Sprint(x.GetRows()))
+	fact("Rows", measure.RowsOf(x))
 	fact("Size", fmt.Sprintf("%s in, %d out", units.Counted(x.GetRequestBytes(), "byte"), x.GetResponseBytes()))
 	fact("Tables", strings.Join(x.GetTables(), ", "))
 	fact("Tags", joined(r.Tags()...))

@@ -11,6 +11,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/agent/api/measure"
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
@@ -62,6 +63,11 @@ func (p *recordsPage) recordTable() dataTable {
 	for _, r := range p.reply.Records {
 		x := r.Record.Value
 		sql := printable(r.Text())
+		rows := countCell(x.GetRows())
+		if measure.RowsOf(x) == "" {
+			rows = optionalCell(nil)
+		}
+
 		t.add(
 			cell{content: p.executionLink(r, h.Code(h.Class("sql"), h.Title(sql), g.Text(sql)))},
 			textCell(p.clock(r.End())),
@@ -72,7 +78,7 @@ func (p *recordsPage) recordTable() dataTable {
 			detailedCell(x.GetClient(), joined(r.Workload, x.GetApplication())),
 			textCell(joined(r.Tags()...)),
 			durationCell(x.GetDuration()),
-			countCell(x.GetRows()),
+			rows,
 		)
 	}
 	return p.sortedByServer(t, "Ended", "Took")
