@@ -161,7 +161,12 @@ func Idle(t *Text, s *symptom.Idle) {
 	idle := seconds(symptom.IdlePerTransaction(s.Now))
 	var conclusion string
 	if symptom.HadTransactions(s.Comparison) {
-		idle += ", normally " + seconds(symptom.IdlePerTransaction(s.Before))
+		// One long pause can raise the earlier mean above the present one. The detector has compared with the usual step.
+		usual := symptom.IdlePerTransaction(s.Before)
+		if usual >= symptom.IdlePerTransaction(s.Now) {
+			usual = s.Norm.Of(symptom.IdlePerTransaction)
+		}
+		idle += ", normally " + seconds(usual)
 		conclusion = ": the application or the network is slower"
 	}
 	if s.Digest == "" {

@@ -79,7 +79,9 @@ func (v findingView) render(f *agentpb.Finding, hint string, evidence []string) 
 	// A line break inside its JSON would make a patch invalid.
 	const patch = "kubectl patch "
 	next, arguments, hasPatch := strings.Cut(f.GetNext(), patch)
-	writeLine(&b, v.columns, "  ", "next: ", next)
+	if f.GetNext() != "" {
+		writeLine(&b, v.columns, "  ", "next: ", next)
+	}
 	if hasPatch {
 		fmt.Fprintln(&b, "    "+patch+Clean(arguments))
 	}
