@@ -11,11 +11,11 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/api/trend"
 	"github.com/mooring-dev/mooring/agent/diagnosis/trendbook"
 	"github.com/mooring-dev/mooring/agent/node/collect"
 	"github.com/mooring-dev/mooring/agent/node/reject"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/agent/statements/record"
 	"github.com/mooring-dev/mooring/agent/storage/recordstore"
 )
@@ -134,7 +134,7 @@ func foundToPB(found recordstore.Result, x trendbook.Identity, node string) *age
 		reply.Records = append(reply.Records, out)
 	}
 	for _, g := range found.Groups {
-		g.Text = state.Truncate(g.Text, DefaultTextBytes, "…")
+		g.Text = sqltext.Shorten(g.Text, DefaultTextBytes)
 		for i := range g.Keys {
 			g.Keys[i] = sanitizeUTF8(g.Keys[i])
 		}

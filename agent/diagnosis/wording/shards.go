@@ -10,6 +10,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/diagnosis/period"
 	"github.com/mooring-dev/mooring/agent/diagnosis/threshold"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 )
 
 // Pair is a figure of one copy, and that of its peers.
@@ -87,7 +88,7 @@ func (s Shard) evidence(ofDigest string) (lines []string) {
 	}
 	const maxText = 160
 	if s.Text != "" {
-		ofDigest += ": " + state.Truncate(s.Text, maxText, "…")
+		ofDigest += ": " + sqltext.Shorten(s.Text, maxText)
 	}
 	if s.Digest != "" {
 		lines = append(lines, "digest "+s.Digest+" "+ofDigest)

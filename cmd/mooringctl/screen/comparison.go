@@ -126,8 +126,8 @@ func (v Comparison) statements(r *query.Comparison) string {
 	const maxSame = 5
 
 	t := table{
-		head: []string{"TREND", "BEFORE", "AFTER", "RATIO", "CALLS/S", "ON", "STATEMENT"},
-		left: map[int]bool{0: true, 5: true, 6: true},
+		head: []string{"TREND", "BEFORE", "AFTER", "RATIO", "CALLS/S", "ON", "DIGEST", "STATEMENT"},
+		left: map[int]bool{0: true, 5: true, 6: true, 7: true},
 	}
 	same := 0
 	for i := range r.Statements {
@@ -140,7 +140,7 @@ func (v Comparison) statements(r *query.Comparison) string {
 		}
 
 		t.add(string(s.Trend), ownTime(s.Before), ownTime(s.After), ratioText(s.Ratio()),
-			units.CompactNumber(s.After.CallsPerSecond), s.Where(), query.StatementLabel(s.Digest, s.Text))
+			units.CompactNumber(s.After.CallsPerSecond), s.Where(), s.Digest, query.StatementLabel(s.Digest, s.Text))
 	}
 
 	if len(t.rows) == 0 {

@@ -15,9 +15,10 @@ import (
 const (
 	// maxRunningLines bounds the running statements on the screen. JSON has all of them.
 	maxRunningLines = 5
-	// minStatementWidth is the minimum width for abbreviating a statement. In fewer columns, plain
-	// truncation is more useful.
+	// minStatementWidth is what a list of records leaves to its statements, even if the lines then wrap.
 	minStatementWidth = 48
+	// minShortenedWidth has room for a verb and a table.
+	minShortenedWidth = 24
 )
 
 // Split breaks down the load by wait class.
@@ -129,7 +130,7 @@ func (t *table) fitStatements(columns int) {
 	last := len(t.head) - 1
 	room := columns - Width(t.lines()[0]) + Width(t.head[last])
 	for _, row := range t.rows {
-		if room >= minStatementWidth && Width(row[last]) > room {
+		if room >= minShortenedWidth && Width(row[last]) > room {
 			row[last] = sqltext.Shorten(row[last], room)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/mooring-dev/mooring/agent/api/units"
 	"github.com/mooring-dev/mooring/agent/sql/sqltext"
@@ -142,8 +143,13 @@ func (s *statementSum) describe() string {
 	return text + ", because of more " + s.CauseText()
 }
 
+// quoted adds the digest to a text that is not complete.
 func quoted(digest, text string) string {
-	return `"` + sqltext.Shorten(query.StatementLabel(digest, text), quotedBytes) + `"`
+	short := sqltext.Shorten(query.StatementLabel(digest, text), quotedBytes)
+	if strings.Contains(short, sqltext.Omission) {
+		return fmt.Sprintf(`"%s" (digest %s)`, short, digest)
+	}
+	return `"` + short + `"`
 }
 
 func limitedByTrend(all []query.StatementChange) []query.StatementChange {

@@ -10,9 +10,9 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
-	"github.com/mooring-dev/mooring/agent/api/state"
 	"github.com/mooring-dev/mooring/agent/diagnosis/explain"
 	"github.com/mooring-dev/mooring/agent/sql/sqlformat"
+	"github.com/mooring-dev/mooring/agent/sql/sqltext"
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
@@ -78,7 +78,8 @@ func (p *instancePage) headline(title string) g.Node {
 	return withDigests(capitalized(title), func(id string) g.Node {
 		for _, d := range p.reply.GetDigests() {
 			if d.GetId() == id && d.GetText() != "" {
-				return h.Code(text(state.Truncate(d.GetText(), 72, "…")))
+				short := sqltext.Shorten(d.GetText(), 72)
+				return g.Group{h.Code(text(short)), g.If(short != d.GetText(), g.Text(" (digest "+id+")"))}
 			}
 		}
 		return g.Text("digest " + id)
