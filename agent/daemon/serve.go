@@ -26,7 +26,7 @@ func (a *Agent) components() *rpc.Components {
 			Version:        a.cfg.Version,
 		},
 		Pods:          a.sources.running,
-		Dialer:        a.dialer(),
+		Dialer:        a.dialer,
 		Admission:     a.capacity,
 		Archive:       a.archive,
 		Autoscale:     &a.autoscale,

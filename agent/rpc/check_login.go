@@ -67,7 +67,7 @@ func (s *Server) checkLogin(ctx context.Context, in *state.Instance) (*agentpb.C
 
 // checkGrants asks the server. If its budget does not allow that, a recent check that passed is the answer.
 func (s *Server) checkGrants(ctx context.Context, in *state.Instance, enabled map[probes.Feature]bool) ([]*agentpb.LoginFeature, error) {
-	dialer := s.Agent.Dialer
+	dialer := s.Agent.Dialer()
 
 	// A check that starts with a used-up share would stop halfway. One that needs the whole share would never start
 	// beside the agent's own plans.

@@ -43,7 +43,7 @@ func (a *Components) checkRedisAccount(ctx context.Context, in *state.Instance) 
 		return nil // it always exists, with the password that the server's owner has configured
 	}
 
-	conn, _, err := a.Dialer.Dial(ctx, in, "")
+	conn, _, err := a.Dialer().Dial(ctx, in, "")
 	if err != nil {
 		return err
 	}

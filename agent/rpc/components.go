@@ -51,7 +51,7 @@ type Components struct {
 	Records       *monitor.Records
 	Usage         *collect.Usage
 	Probes        *collect.Probes
-	Dialer        activeprobe.LoginDialer
+	Dialer        func() activeprobe.LoginDialer
 	PostgresFiles *pgfiles.Monitor
 
 	Trends      *trendbook.Book

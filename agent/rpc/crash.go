@@ -54,7 +54,7 @@ func (a *Components) crashFacts(ctx context.Context, in *state.InstanceStatus, l
 		return a.crashFactsInFiles(&in.Instance), nil
 	}
 
-	dialer := a.Dialer
+	dialer := a.Dialer()
 	dial := func(database string) (activeprobe.Conn, error) {
 		c, _, err := dialer.Dial(ctx, &in.Instance, database)
 		return c, err

@@ -18,7 +18,7 @@ func (s *Server) ReadStores(ctx context.Context, r *agentpb.InstanceRequest) (*a
 	if err != nil {
 		return nil, err
 	}
-	return tikv.Read(ctx, s.Agent.Dialer, &in.Instance), nil
+	return tikv.Read(ctx, s.Agent.Dialer(), &in.Instance), nil
 }
 
 // CheckPersistence implements agentpb.AgentServer.
