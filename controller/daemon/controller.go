@@ -378,7 +378,7 @@ func (c *Controller) subscribe(ctx context.Context, cl cluster.Cluster) bool {
 			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, nodepool.PodsByDestination, nodepool.Destination); err != nil {
 				return err
 			}
-			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, kube.PodsByAddress, kube.AddressesOf); err != nil {
+			if err := cl.GetFieldIndexer().IndexField(ctx, &corev1.Pod{}, kube.PodsByAddress, kube.AddressBlocksOf); err != nil {
 				return err
 			}
 			indexed = true

@@ -12,16 +12,19 @@ import (
 // PodsByAddress is the index of pods by the AddressBlock of their own IP addresses.
 const PodsByAddress = "status.podIPs"
 
-// AddressesOf computes the index PodsByAddress. A node's address also stands for its other processes.
-func AddressesOf(o client.Object) []string {
-	pod, ok := o.(*corev1.Pod)
-	if !ok || pod.Spec.HostNetwork {
+// AddressesOf returns a pod's own addresses. A node's address also stands for its other processes.
+func AddressesOf(pod *corev1.Pod) []string {
+	if pod.Spec.HostNetwork {
 		return nil
 	}
+	return AllPodIPs(pod)
+}
 
-	blocks := AllPodIPs(pod)
-	for i, address := range blocks {
-		blocks[i] = AddressBlock(address)
+// AddressBlocksOf computes the index PodsByAddress.
+func AddressBlocksOf(o client.Object) []string {
+	var blocks []string
+	for _, address := range AddressesOf(o.(*corev1.Pod)) {
+		blocks = append(blocks, AddressBlock(address))
 	}
 	return blocks
 }

@@ -85,7 +85,7 @@ func newWorld(t *testing.T) *world {
 	tracker := clienttesting.NewObjectTracker(scheme, serializer.NewCodecFactory(scheme).UniversalDecoder())
 	w.kube = fixture.NewClientBuilder(scheme).WithObjectTracker(tracker).WithRESTMapper(w.mapper).
 		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}).
-		WithIndex(&corev1.Pod{}, kube.PodsByAddress, kube.AddressesOf).
+		WithIndex(&corev1.Pod{}, kube.PodsByAddress, kube.AddressBlocksOf).
 		WithIndex(&corev1.Pod{}, kube.PodsByNode, wiring.NodeOf).WithIndex(&corev1.Pod{}, nodepool.PodsByDestination, nodepool.Destination).WithObjects(objects...).
 		WithInterceptorFuncs(interceptor.Funcs{
 			SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {

@@ -65,7 +65,7 @@ func cacheOf(t *testing.T, total int) cache.Cache {
 	c, err := cache.New(&rest.Config{}, options)
 	require.NoError(t, err)
 	require.NoError(t, c.IndexField(t.Context(), &corev1.Pod{}, kube.PodsByNode, NodeOf))
-	require.NoError(t, c.IndexField(t.Context(), &corev1.Pod{}, kube.PodsByAddress, kube.AddressesOf))
+	require.NoError(t, c.IndexField(t.Context(), &corev1.Pod{}, kube.PodsByAddress, kube.AddressBlocksOf))
 
 	go func() { _ = c.Start(t.Context()) }() // the wait fails if it does
 	require.True(t, c.WaitForCacheSync(t.Context()))
