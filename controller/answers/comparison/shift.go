@@ -3,6 +3,8 @@ package comparison
 import (
 	"math"
 	"slices"
+
+	"github.com/mooring-dev/mooring/agent/api/forecast"
 )
 
 const (
@@ -98,10 +100,8 @@ func sumOf(series []cost) cost {
 	return sum
 }
 
-func median(values []float64) float64 {
-	sorted := slices.Sorted(slices.Values(values))
-	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
-}
+// median keeps the order of a series.
+func median(series []float64) float64 { return forecast.Median(slices.Clone(series)) }
 
 // withoutWarmUp omits the slow slices at the start, up to a third of all.
 func withoutWarmUp(series []cost, isSlow func(cost) bool) []cost {

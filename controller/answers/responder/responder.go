@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/mooring-dev/mooring/agent/system/sleep"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
@@ -46,7 +47,7 @@ type Responder struct {
 
 // Run answers queries until ctx ends.
 func (r *Responder) Run(ctx context.Context) {
-	for failing := false; ctx.Err() == nil; sleep(ctx, retryInterval) {
+	for failing := false; ctx.Err() == nil; sleep.For(ctx, retryInterval) {
 		err := r.watch(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
 			r.Log.Warn("cannot watch DiagnosticQueries, will retry; check that the CRDs and roles are from this release",
@@ -98,7 +99,7 @@ func (r *Responder) watch(ctx context.Context) error {
 // expire deletes a query after its lifetime.
 func (r *Responder) expire(ctx context.Context, name types.NamespacedName) {
 	q := &v1alpha1.DiagnosticQuery{ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name}}
-	for sleep(ctx, lifetime) {
+	for sleep.For(ctx, lifetime) {
 		if client.IgnoreNotFound(r.Client.Delete(ctx, q)) == nil {
 			return
 		}
@@ -132,7 +133,7 @@ func (r *Responder) admit(ctx context.Context, name types.NamespacedName, share 
 
 func (r *Responder) writeStatus(ctx context.Context, q *v1alpha1.DiagnosticQuery, share *share) (err error) {
 	patch := client.MergeFrom(q.DeepCopy())
-	share.handlers.do(ctx, func() { q.Status.Reply, err = r.reply(ctx, q) })
+	holding(ctx, share.handlers, func() { q.Status.Reply, err = r.reply(ctx, q) })
 	if err != nil {
 		q.Status.Error = kube.Clip(err.Error())
 	}
@@ -168,14 +169,4 @@ func (r *Responder) reply(ctx context.Context, q *v1alpha1.DiagnosticQuery) (sea
 	}
 
 	return query.Seal(q.Spec.PublicKey, call.Reply)
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

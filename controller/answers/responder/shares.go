@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
@@ -25,7 +26,7 @@ const (
 
 // shares divides the work on queries among namespaces. Only one goroutine may call its method of.
 type shares struct {
-	handlers    semaphore
+	handlers    *semaphore.Weighted
 	smallBytes  *rate.Limiter
 	largeBytes  *rate.Limiter
 	byNamespace map[string]*share
@@ -34,7 +35,7 @@ type shares struct {
 // share is what one namespace may use.
 type share struct {
 	*shares
-	slots semaphore
+	slots *semaphore.Weighted
 	// slotsByType has a semaphore for each v1alpha1.QueryType.
 	slotsByType sync.Map
 	replies     *rate.Limiter
@@ -44,7 +45,7 @@ type share struct {
 
 func newShares() *shares {
 	return &shares{
-		handlers:    make(semaphore, maxHandlers),
+		handlers:    semaphore.NewWeighted(maxHandlers),
 		smallBytes:  rate.NewLimiter(clusterBytes, clusterByteBurst),
 		largeBytes:  rate.NewLimiter(clusterBytes, clusterByteBurst),
 		byNamespace: map[string]*share{},
@@ -55,7 +56,7 @@ func (s *shares) of(namespace string) *share {
 	if s.byNamespace[namespace] == nil {
 		s.byNamespace[namespace] = &share{
 			shares:   s,
-			slots:    make(semaphore, namespaceSlots),
+			slots:    semaphore.NewWeighted(namespaceSlots),
 			replies:  rate.NewLimiter(namespaceReplies, namespaceReplyBurst),
 			ownBytes: rate.NewLimiter(namespaceBytes, namespaceByteBurst),
 		}
@@ -66,8 +67,8 @@ func (s *shares) of(namespace string) *share {
 
 // inSlot calls f when the namespace may have another query of a type in progress, unless ctx ends first.
 func (s *share) inSlot(ctx context.Context, t v1alpha1.QueryType, f func()) {
-	ofType, _ := s.slotsByType.LoadOrStore(t, make(semaphore, typeSlots))
-	ofType.(semaphore).do(ctx, func() { s.slots.do(ctx, f) })
+	ofType, _ := s.slotsByType.LoadOrStore(t, semaphore.NewWeighted(typeSlots))
+	holding(ctx, ofType.(*semaphore.Weighted), func() { holding(ctx, s.slots, f) })
 }
 
 // awaitWrite waits until a reply of this size may be stored.
@@ -84,14 +85,13 @@ func (s *share) awaitWrite(ctx context.Context, size int) error {
 	return s.largeBytes.WaitN(ctx, size)
 }
 
-type semaphore chan struct{}
-
-// do calls f when there is capacity, unless ctx ends first.
-func (s semaphore) do(ctx context.Context, f func()) {
-	select {
-	case s <- struct{}{}:
-		defer func() { <-s }()
-		f()
-	case <-ctx.Done():
+// holding calls f when a semaphore has capacity, unless ctx ends first.
+func holding(ctx context.Context, s *semaphore.Weighted, f func()) {
+	err := s.Acquire(ctx, 1)
+	if err != nil {
+		return
 	}
+	defer s.Release(1)
+
+	f()
 }

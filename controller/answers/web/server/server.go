@@ -59,7 +59,7 @@ func NewServer(config *rest.Config, service *answers.Service, leader Leader, nam
 	}
 	return &Server{
 		answers: service, reader: service.Overview, auth: auth, leader: leader, namespace: namespace,
-		log: log, now: time.Now, streams: make(chan struct{}, maxStreams), every: liveEvery, updates: make(slots, maxUpdates),
+		log: log, now: time.Now, streams: make(chan struct{}, maxStreams), every: liveEvery, updates: newSlots(maxUpdates),
 	}, nil
 }
 
@@ -71,7 +71,7 @@ func (w *Server) Serve(ctx context.Context, l net.Listener) error {
 
 // Handler returns the routes of the web UI.
 func (w *Server) Handler() http.Handler {
-	pages := make(slots, maxPages)
+	pages := newSlots(maxPages)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /style.css", page.ServeAsset)
 	mux.HandleFunc("GET /live.js", page.ServeAsset)

@@ -127,7 +127,7 @@ func newSite(t *testing.T) *site {
 		reader: reader, answers: s.table,
 		namespace: "mooring-system", log: slog.New(slog.DiscardHandler), now: now,
 		leader:  func() (string, bool) { return s.leader, s.leader == "" },
-		updates: make(slots, maxUpdates), streams: make(chan struct{}, 1), every: 5 * time.Millisecond,
+		updates: newSlots(maxUpdates), streams: make(chan struct{}, 1), every: 5 * time.Millisecond,
 		auth: &authenticator{
 			now: func() time.Time { return s.clock }, viewers: map[[32]byte]*viewer{}, sessions: map[string]session{},
 			review: func(_ context.Context, token string) (authenticationv1.TokenReviewStatus, error) {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 )
 
 const (
@@ -17,18 +19,21 @@ const (
 var errBusy = errors.New("the controller is building too many pages: try again in a moment")
 
 // slots limits the memory for pages, each of which has its own bound.
-type slots chan struct{}
+type slots struct{ free *semaphore.Weighted }
+
+func newSlots(n int64) slots { return slots{semaphore.NewWeighted(n)} }
 
 // take returns errBusy if no slot becomes free in time.
 func (s slots) take(ctx context.Context) (release func(), _ error) {
-	select {
-	case s <- struct{}{}:
-		return func() { <-s }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-time.After(slotWait):
-		return nil, errBusy
+	ctx, cancel := context.WithTimeoutCause(ctx, slotWait, errBusy)
+	defer cancel()
+
+	err := s.free.Acquire(ctx, 1)
+	if err != nil {
+		return nil, context.Cause(ctx)
 	}
+
+	return func() { s.free.Release(1) }, nil
 }
 
 // limit makes a handler keep a slot until its page is sent.

@@ -15,7 +15,7 @@ import (
 func TestPagesBeyondTheLimitWaitAndAreThenRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var built, rejected atomic.Int64
-		handle := make(slots, maxPages).limit(func(http.ResponseWriter, *http.Request) {
+		handle := newSlots(maxPages).limit(func(http.ResponseWriter, *http.Request) {
 			built.Add(1)
 			time.Sleep(slotWait * 2 / 3)
 		})
