@@ -12,11 +12,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/mooring-dev/mooring/agent/api/operators"
+	"github.com/mooring-dev/mooring/controller/cluster/kube"
 )
 
 // rolloutPause is how long after its last step a rollout counts as in progress, if an operator or a user takes the
 // steps. Nothing else tells such a rollout from one that was left unfinished.
 const rolloutPause = 15 * time.Minute
+
+// maxWorkloadReads limits the concurrent requests of one search.
+const maxWorkloadReads = 64
 
 type workloadKind int
 
@@ -77,21 +81,16 @@ type progress struct {
 // rollouts names the members' workloads that are being updated. A step in one workload counts for its whole shard,
 // because some operators have one for each pod.
 func (s *maintenanceSearch) rollouts(ctx context.Context, members []Member) (names []string, _ error) {
-	var errs []error
+	unread := s.readProgress(ctx, members)
+
 	workloads := make([]workload, len(members))
 	progresses := make([]progress, len(members))
 	for i, m := range members {
 		w, ok := workloadOf(m)
-		if !ok {
-			continue
+		if ok {
+			workloads[i] = w
+			progresses[i] = s.progress[w]
 		}
-
-		p, err := s.progressOf(ctx, w)
-		if err != nil {
-			errs = append(errs, err)
-		}
-		workloads[i] = w
-		progresses[i] = p
 	}
 
 	steppedBeside := func(m Member) bool {
@@ -107,17 +106,39 @@ func (s *maintenanceSearch) rollouts(ctx context.Context, members []Member) (nam
 			names = append(names, workloads[i].name)
 		}
 	}
-	return names, errors.Join(errs...)
+	return names, unread
+}
+
+// readProgress reads each workload of the members once. It does so concurrently, because a fault's lease waits for the
+// result, and each shard can have a StatefulSet.
+func (s *maintenanceSearch) readProgress(ctx context.Context, members []Member) error {
+	var unknown []workload
+	for _, m := range members {
+		w, ok := workloadOf(m)
+		_, known := s.progress[w]
+		if ok && !known && len(s.pods[w]) > 0 {
+			s.progress[w] = progress{}
+			unknown = append(unknown, w)
+		}
+	}
+
+	found := make([]progress, len(unknown))
+	errs := make([]error, len(unknown))
+	kube.ParallelizeUpTo(maxWorkloadReads, len(unknown), func(i int) { found[i], errs[i] = s.progressOf(ctx, unknown[i]) })
+
+	for i, w := range unknown {
+		s.progress[w] = found[i]
+	}
+	return errors.Join(errs...)
 }
 
 func (s *maintenanceSearch) progressOf(ctx context.Context, w workload) (progress, error) {
-	p, checked := s.progress[w]
-	pods := s.pods[w]
-	if checked || len(pods) == 0 {
-		return p, nil
-	}
+	var (
+		p   progress
+		err error
+	)
 
-	var err error
+	pods := s.pods[w]
 	first := w.revisionOf(pods[0])
 	mixed := slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return w.revisionOf(pod) != first })
 	switch {
@@ -129,7 +150,6 @@ func (s *maintenanceSearch) progressOf(ctx context.Context, w workload) (progres
 		p, err = s.progressOfStatefulSet(ctx, w.name, pods)
 	}
 
-	s.progress[w] = p
 	return p, err
 }
 

@@ -161,7 +161,8 @@ func (t *run) next() time.Duration {
 		}
 	}
 	if leased(t.e) || lifecycle.TakesNodeDown(&t.e.Spec.Fault) || len(t.e.Status.Guards)+len(t.e.Status.Metrics)+len(t.e.Status.Members) > 0 {
-		return min(left, renewEvery)
+		// The time that this reconciliation has taken must not delay the next renewal.
+		return min(left, max(renewEvery-t.clock().Sub(t.now), time.Second))
 	}
 	return left
 }
