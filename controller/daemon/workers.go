@@ -7,6 +7,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 	"github.com/mooring-dev/mooring/controller/daemon/wiring"
 )
 
@@ -21,7 +22,9 @@ func (c *Controller) startWorkers(ctx context.Context, wg *sync.WaitGroup, q wir
 	for range workers {
 		wg.Go(func() {
 			drain(ctx, q, func(k wiring.Key) {
-				c.process(ctx, k)
+				if q != c.queues.Rest || pace.Decision.Yield(ctx) == nil {
+					c.process(ctx, k)
+				}
 				q.Done(k)
 			})
 		})

@@ -8,6 +8,7 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 	"github.com/mooring-dev/mooring/controller/resources/fit/clusters"
@@ -56,8 +57,9 @@ func (o *overview) build(ctx context.Context) (*query.Capacity, error) {
 	var charts histories
 
 	for h := range o.hosts {
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
+		err := pace.Question.Yield(ctx)
+		if err != nil {
+			return nil, err
 		}
 
 		for _, in := range h.instances {

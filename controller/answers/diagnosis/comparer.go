@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"maps"
@@ -17,6 +18,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
 )
 
@@ -82,6 +84,9 @@ func (c *Comparer) round(ctx context.Context) {
 	if err == nil {
 		err = c.updateLayouts(ctx, policies)
 	}
+	if ctx.Err() != nil {
+		return
+	}
 	if err != nil {
 		c.Log.Warn("cannot list the shards to compare", "component", "shards", "err", err)
 		return
@@ -119,6 +124,7 @@ func (c *Comparer) updateLayouts(ctx context.Context, policies []v1alpha1.Databa
 		l := c.layouts[namespace]
 		if !slices.Equal(l.versions, versions) || time.Now().After(l.expires) {
 			servers, _, err := c.Inventory.Servers(ctx, namespace)
+			err = cmp.Or(err, pace.Question.Yield(ctx))
 			if err != nil {
 				return err
 			}

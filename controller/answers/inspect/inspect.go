@@ -22,6 +22,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 	"github.com/mooring-dev/mooring/controller/cluster/trends"
 )
 
@@ -85,7 +86,8 @@ func (x *Inspector) collect(
 			continue
 		}
 		clusters, err := x.clustersOf(ctx, s, &s.policies[i])
-		if err := cmp.Or(err, ctx.Err()); err != nil {
+		err = cmp.Or(err, pace.Question.Yield(ctx))
+		if err != nil {
 			return nil, nil, err
 		}
 		for _, c := range clusters {

@@ -12,6 +12,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/query"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 )
 
@@ -40,9 +41,11 @@ func (m *Model) Answer(ctx context.Context, without, pool string) (*query.Losses
 	reply.Unchecked = unchecked
 
 	for _, d := range domains {
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
+		err := pace.Question.Yield(ctx)
+		if err != nil {
+			return nil, err
 		}
+
 		reply.Checked++
 		reply.OtherNamespaces = reply.OtherNamespaces || slices.ContainsFunc(d.Nodes, m.concernsOthers)
 		if len(domains) == 1 || slices.ContainsFunc(d.Nodes, m.Concerns) {

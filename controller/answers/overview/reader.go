@@ -23,6 +23,7 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/fleet"
 	"github.com/mooring-dev/mooring/controller/cluster/inventory"
 	"github.com/mooring-dev/mooring/controller/cluster/kube"
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 	"github.com/mooring-dev/mooring/controller/policy"
 	"github.com/mooring-dev/mooring/controller/resources/resize"
 )
@@ -160,7 +161,7 @@ func (r Reader) declared(ctx context.Context, namespace, pod string) (all []quer
 			continue
 		}
 		members, err := inventory.Members(ctx, r.Kube, p)
-		err = cmp.Or(err, ctx.Err())
+		err = cmp.Or(err, pace.Question.Yield(ctx))
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mooring-dev/mooring/controller/api/query"
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 	"github.com/mooring-dev/mooring/controller/resources/fit"
 )
 
@@ -21,8 +22,9 @@ func (q *question) place(ctx context.Context, requests []fit.Request) (*query.Fi
 	atRisk := map[*fit.Pod]bool{}
 
 	for _, order := range fit.Orders(requests, min(maxShuffles, shuffledPods/len(requests))) {
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
+		err := pace.Question.Yield(ctx)
+		if err != nil {
+			return nil, err
 		}
 
 		placed := fit.NewPlan(q.snapshot.Cluster).PlaceAll(order)

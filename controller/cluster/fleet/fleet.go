@@ -9,9 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/mooring-dev/mooring/agent/api/agentpb"
+	"github.com/mooring-dev/mooring/controller/cluster/pace"
 )
 
 const (
@@ -71,6 +73,8 @@ type Fleet struct {
 	pause    time.Duration
 	epoch    atomic.Uint64
 	sessions atomic.Uint64
+	// connecting lines up the connections that wait for CPU time.
+	connecting *semaphore.Weighted
 
 	mu        sync.Mutex
 	endpoints map[string]Endpoint
@@ -88,7 +92,7 @@ func New(o Options) *Fleet {
 		onChange: o.OnChange, onFaults: o.OnFaults, log: o.Log, stale: staleAfter, pause: minBackoff,
 		overdue: overdueAfter, knock: knock,
 		endpoints: map[string]Endpoint{}, peers: map[string]*peer{}, lastSeen: map[string]time.Time{},
-		rosters: map[string]Roster{},
+		rosters: map[string]Roster{}, connecting: semaphore.NewWeighted(1),
 	}
 	if f.onChange == nil {
 		f.onChange = func(string) {}
@@ -176,6 +180,25 @@ func (f *Fleet) startDelay(node string, missing int) time.Duration {
 		wait += min(headStart, time.Duration(missing)*connectSpacing)
 	}
 	return wait
+}
+
+// awaitTurn keeps a thousand handshakes from delaying the leases on priority nodes. It returns false if ctx ends first.
+func (f *Fleet) awaitTurn(ctx context.Context, node string) bool {
+	f.mu.Lock()
+	urgent := f.first[node]
+	f.mu.Unlock()
+
+	if urgent {
+		return true
+	}
+
+	err := f.connecting.Acquire(ctx, 1)
+	if err != nil {
+		return false
+	}
+	defer f.connecting.Release(1)
+
+	return pace.Connection.Yield(ctx) == nil
 }
 
 // SetEpoch sets the leader's fencing epoch. 0 means that this controller is not the leader, and closes

@@ -78,7 +78,7 @@ func (p *peer) clientFor(session uint64) (*services, error) {
 func (p *peer) run(ctx context.Context, wait time.Duration) {
 	defer close(p.done)
 	pause := p.fleet.pause
-	for sleep.For(ctx, wait) {
+	for sleep.For(ctx, wait) && p.fleet.awaitTurn(ctx, p.node) {
 		startedAt := time.Now()
 		h := &handshaker{files: p.fleet.files}
 		err := p.session(ctx, h)

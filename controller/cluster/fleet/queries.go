@@ -11,8 +11,8 @@ import (
 )
 
 // maxQueries limits the users' requests on one connection. An agent accepts 32 streams and makes queries wait for
-// memory, so this leaves streams for the leases of faults.
-const maxQueries = 24
+// memory, so this leaves streams for the leases of faults, and for the pages that read History as a guard does.
+const maxQueries = 12
 
 // limitQueries returns the interceptor for one connection.
 func limitQueries() grpc.UnaryClientInterceptor {
@@ -32,7 +32,7 @@ func isQuery(request any) bool {
 	switch r := request.(type) {
 	case *agentpb.DiagnoseRequest, *agentpb.SessionsRequest, *agentpb.SearchRecordsRequest, *agentpb.QueryPlanRequest, *agentpb.InspectRequest:
 		return true
-	case *agentpb.IndexWorkloadRequest, *agentpb.CheckLoginRequest:
+	case *agentpb.IndexWorkloadRequest, *agentpb.CheckLoginRequest, *agentpb.MetricsRequest:
 		return true
 	case *agentpb.PodCountersRequest, *agentpb.ListIncidentsRequest, *agentpb.TimelineRequest:
 		return true
