@@ -24,6 +24,12 @@ const (
 	quotaPeriodMicroseconds = 100_000
 )
 
+// shippedNodes is the size that the manifest is for. A larger cluster gets the limits of the sizing table's last row, so
+// that a miss of the goal is a figure instead of an OOM kill.
+const shippedNodes = 1000
+
+var largeLimits = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("4Gi")}
+
 // shippedResources reads the controller's requests and limits from its manifest.
 func shippedResources() (corev1.ResourceRequirements, error) {
 	manifest, err := fs.ReadFile(deploy.Manifests(), "base/controller/deployment.yaml")

@@ -80,6 +80,10 @@ func (m *measurement) measureBank(ctx context.Context, s size, rows []row) (err 
 		return err
 	}
 
+	if s.nodes > shippedNodes {
+		m.shipped.Limits = largeLimits
+	}
+
 	m.bank.front, err = replay.Start(m.api, m.leaderRenewals.observe)
 	if err != nil {
 		return err
